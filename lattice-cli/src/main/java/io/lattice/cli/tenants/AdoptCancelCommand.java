@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /// Implements `lattice adopt cancel`.
 @Command(
@@ -15,10 +16,13 @@ import picocli.CommandLine.Mixin;
         sortOptions = false,
         description = {
             "Stop following etcd, and delete the tenant's copy of it.",
-            "etcd and the copy's backup stay as they are."
+            "etcd is not changed. A backup of the copy gets the last changes, and stays."
         })
 final class AdoptCancelCommand extends AdminCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
+
+    @Option(names = "--force", description = "Delete the copy even if its backup lacks changes.")
+    private boolean force;
 
     @Mixin private Confirmation confirmation = new Confirmation();
 
@@ -43,6 +47,7 @@ final class AdoptCancelCommand extends AdminCommand {
                 CancelAdoptionRequest.newBuilder()
                         .setTenant(status.getTenant())
                         .setId(status.getAdoption().getId())
+                        .setForce(force)
                         .build();
         do {
             status = cluster.admin(admin -> admin.cancelAdoption(request));

@@ -41,5 +41,9 @@ final class AdoptStartCommand extends AdminCommand {
                 status,
                 "tenant %1$s follows the source %2$s; `lattice adopt status --tenant %1$s` shows the progress"
                         .formatted(status.getTenant(), source));
+        if (tenant.name().isEmpty()) {
+            out().println(
+                            "lattice: if etcd has authentication enabled, your commands now need its login, such as --user root");
+        }
     }
 }

@@ -98,6 +98,7 @@ final class ClusterSurveyTest {
                                                 .addAlarms("CORRUPT")
                                                 .addAlarms("NOSPACE"),
                                 report -> report.getTenantsBuilder(0).setGapSeconds(3_599),
+                                report -> report.getTenantsBuilder(0).setFollowingFails(true),
                                 report ->
                                         report.getTenantsBuilder(0)
                                                 .getBackupBuilder()

@@ -11,6 +11,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.admin.CancelAdoptionRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
@@ -19,6 +20,7 @@ import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.store.HashComparison;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.RandomAccessFile;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,6 +33,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -126,16 +130,20 @@ class AdoptionFaultsTest {
         Path snapshot = folder.resolve("etcd.db");
         write(trial, 5, 10);
         trial.etcdctl("snapshot", "save", snapshot.toString());
-        write(trial, 5, 10);
+        write(trial, 4, 10);
+        trial.etcdctl("put", "same", "1");
         trial.start("prod");
         trial.awaitEqual();
 
-        // The restored etcd overtakes both the revision and the Raft index.
+        // The restored etcd overtakes both the revision and the Raft index, and repeats the copy's
+        // last change.
         trial.lattice().kill(0);
         trial.restoreEtcd(snapshot);
-        write(trial, 500, 10);
+        write(trial, 4, 10);
+        trial.etcdctl("put", "same", "1");
+        write(trial, 495, 10);
         trial.lattice().startAll();
-        requireStopped(trial, "restored or has lost data: its revision 11 differs", 11);
+        requireStopped(trial, "restored or has lost data: up to revision 11", 11);
 
         trial.restoreEtcd(snapshot);
         requireStopped(trial, "found revision 6; allowed 506 or more", 506);
@@ -167,14 +175,16 @@ class AdoptionFaultsTest {
         trial.start("prod");
         trial.awaitEqual();
 
-        trial.etcd().kill(0);
         Path database = trial.etcd().node(0).directory().resolve("data/member/snap/db");
-        Files.writeString(
-                database,
-                Files.readString(database, StandardCharsets.ISO_8859_1)
-                        .replace("right-value", "wrong-value"),
-                StandardCharsets.ISO_8859_1);
-        trial.etcd().startNode(0);
+        Matcher found =
+                Pattern.compile("right-value")
+                        .matcher(Files.readString(database, StandardCharsets.ISO_8859_1));
+        try (RandomAccessFile file = new RandomAccessFile(database.toFile(), "rw")) {
+            while (found.find()) {
+                file.seek(found.start());
+                file.writeBytes("wrong");
+            }
+        }
 
         trial.awaitProblem("the hashes differ at revision 36");
         assertThat(trial.run("adopt", "status").exit()).isEqualTo(1);
@@ -265,5 +275,54 @@ class AdoptionFaultsTest {
                     compared.add(last.getRevision());
                     return compared.size() > 2;
                 });
+    }
+
+    @Test
+    void cancellingSavesTheLastChangesWithTheTtlOfALeaseThatWasGrantedAgain() throws IOException {
+        Path backup = Files.createDirectory(folder.resolve("backup"));
+        Trial trial = prepareTenant("cancelled", Trial.backup(backup).replace("\"1s\"", "\"30m\""));
+        Path snapshot = folder.resolve("etcd.db");
+        trial.etcd().client(0).grantWithKeys(9, 5_000, "k", 1);
+        trial.start("prod");
+        trial.awaitEqual();
+        trial.awaitSaved(_ -> true);
+        trial.etcdctl("lease", "revoke", "9");
+        trial.etcd().client(0).grantWithKeys(9, 7_000, "k", 1);
+        long id =
+                trial.await("the key is copied", status -> status.getRevision() == 4)
+                        .getAdoption()
+                        .getId();
+
+        var _ =
+                trial.admin()
+                        .cancelAdoption(
+                                CancelAdoptionRequest.newBuilder()
+                                        .setTenant("copy")
+                                        .setId(id)
+                                        .build());
+
+        var _ =
+                trial.run("backup", "restore", "--from=" + backup, "--output=" + snapshot)
+                        .orThrow();
+        trial.restoreEtcd(snapshot);
+        assertThat(trial.etcdctl("lease", "timetolive", "9")).contains("TTL(7000s)");
+    }
+
+    @Test
+    void withTlsOnlyAListedAdministratorMayStart() throws IOException {
+        TestCluster etcd = clusters.plain("open-etcd", new EtcdKind(true), 1);
+        Trial trial =
+                new Trial(
+                        etcd,
+                        clusters.secure(
+                                "open", new LatticeKind(Trial.source("prod", etcd.endpoints())), 1),
+                        "");
+
+        assertThatThrownBy(() -> trial.start("prod")).hasMessageContaining("lattice cluster close");
+        reconfigure(trial, text -> text + "[admin]\nidentities = [\"client\"]\n");
+        trial.start("prod");
+
+        assertThat(trial.await("the copy is verified", AdoptionStatus::getVerified).getTenant())
+                .isEqualTo("default");
     }
 }

@@ -28,6 +28,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Three nodes follow three members of each release, with mutual TLS and users, while both sides lose members.
 @Tag("faults")
 class FollowedReleasesTest {
+    /// This round has a large value, and a deletion that etcd sends in fragments.
+    private static final int LARGE_ROUND = 4;
+
     @RegisterExtension final Clusters clusters = new Clusters();
 
     @TempDir Path folder;
@@ -99,7 +102,9 @@ class FollowedReleasesTest {
         assertThatThrownBy(() -> trial.token("app", "one"))
                 .hasMessageContaining("authentication failed");
         trial.awaitEqual();
-        Await.until("only the living leases are left", Trial.LIMIT, () -> trial.leases() == 6);
+        write(trial, LARGE_ROUND);
+        trial.awaitEqual();
+        Await.until("only the living leases are left", Trial.LIMIT, () -> trial.leases() == 8);
         assertThat(trial.etcdctl("alarm", "list")).isEmpty();
         restoreFrom(backup, trial);
     }
@@ -138,15 +143,22 @@ class FollowedReleasesTest {
                                 Files.writeString(folder.resolve(name), password));
     }
 
-    /// Leaves two more leases, and ends with a deletion that etcd sends in fragments.
+    /// Leaves two more leases, and ends with a deletion.
     private static void write(Trial trial, int round) {
         NodeClient client = trial.etcd().client(trial.etcd().awaitLeader());
         for (int i = 0; i < 20; i++) {
-            var _ = client.kv(30).put(Trial.put("key" + i % 7, i == 9 ? 1_200_000 : i).build());
+            var _ =
+                    client.kv(30)
+                            .put(
+                                    Trial.put(
+                                                    "key" + i % 7,
+                                                    round == LARGE_ROUND && i == 9 ? 1_200_000 : i)
+                                            .build());
         }
         client.grantWithKeys(10L * round, 3_600, "kept" + round, 3);
         client.grantWithKeys(10L * round + 1, 3_600, "none", 0);
-        client.grantWithKeys(10L * round + 2, 3_600, "k".repeat(2_000), 1_200);
+        client.grantWithKeys(
+                10L * round + 2, 3_600, "k".repeat(2_000), round == LARGE_ROUND ? 1_200 : 3);
         var _ =
                 LeaseGrpc.newBlockingStub(client.channel())
                         .leaseRevoke(

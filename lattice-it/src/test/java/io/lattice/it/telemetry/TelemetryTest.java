@@ -292,6 +292,8 @@ class TelemetryTest {
         served.addAll(AlertsAndBoard.backupMetrics());
         // ConnectionsTest checks this one, on a node that has certificates.
         served.add("lattice_certificate_expiry_timestamp_seconds");
+        // AdoptionFaultsTest checks this one, on a node that follows an etcd.
+        served.add("lattice_adoption_failing");
 
         assertThat(served)
                 .containsAll(AlertsAndBoard.metricsOfRules())

@@ -2,10 +2,13 @@ package io.lattice.server.admin;
 
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.Admitted;
+import io.lattice.gateway.admission.Client;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
@@ -86,6 +89,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     /// How long the status of the backups waits for the groups of other nodes.
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+
+    /// In an open cluster, every certificate of its CA could otherwise read an etcd with the nodes' credentials.
+    private static final Status UNLISTED =
+            Status.PERMISSION_DENIED.withDescription(
+                    "lattice: following an etcd gives access to its data: found a caller that is not a listed administrator; allowed a certificate that `lattice cluster close` or admin.identities names");
 
     private final GroupHandle group;
     private final LinearizableGate gate;
@@ -233,6 +241,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void startAdoption(
             StartAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        Admitted caller = Admitted.current();
+        if (caller.client().kind() != Client.Kind.INSECURE
+                && caller.rank(parts.directory().tenants().get()) != Administration.Rank.LISTED) {
+            new Reply<>(observer).fail(UNLISTED);
+            return;
+        }
         String name = namedOrOwn(request.getTenant());
         change(
                 observer,

@@ -19,6 +19,7 @@ import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.peer.CheckSourceReply;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.admin.TenantDirectory;
 import io.lattice.statemachine.keyspace.FeatureLevel;
@@ -41,6 +42,8 @@ public record AdoptionHandlers(
         AdoptionResources resources) {
 
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(7);
+    private static final Duration SAVE_POLL_PAUSE = Duration.ofMillis(50);
 
     /// A store can take this multiple of the bytes that etcd uses.
     private static final int DISK_FACTOR = 3;
@@ -192,10 +195,41 @@ public record AdoptionHandlers(
     private AdoptionStatus cancel(CancelAdoptionRequest request, Deadline deadline)
             throws InterruptedException {
         HostedTenant tenant = current(request.getTenant(), deadline);
+        if (tenant.state().isFollowing() && !request.getForce()) {
+            requireSaved(tenant, deadline);
+        }
         if (tenant.state().isAdopting()) {
             var _ = AdoptedTenant.of(tenant.tenant(), tenant.group(), request.getId()).cancelSome();
         }
         return status(tenant);
+    }
+
+    /// Waits until a tenant that has a backup has saved its present revision.
+    private static void requireSaved(HostedTenant tenant, Deadline deadline)
+            throws InterruptedException {
+        long revision = tenant.state().revision();
+        if (isSaved(tenant, revision)) {
+            return;
+        }
+        var _ =
+                Blocking.await(
+                        tenant.changeMark(mark -> mark.setRequests(mark.getRequests() + 1)),
+                        deadline);
+        Deadline patience = Blocking.deadline(SAVE_TIMEOUT);
+        while (!isSaved(tenant, revision)) {
+            if (patience.isExpired()) {
+                throw refusal(
+                        "nothing was changed: the backup lacks the copy's revision %d. See `lattice backup status` and try again, or add --force"
+                                .formatted(revision));
+            }
+            Thread.sleep(SAVE_POLL_PAUSE);
+        }
+    }
+
+    private static boolean isSaved(HostedTenant tenant, long revision) {
+        BackupMark mark = tenant.state().backup();
+        return mark.getTimeline().isEmpty()
+                || (HostedTenant.isRestorable(mark) && mark.getRevision() >= revision);
     }
 
     private static StatusRuntimeException refusal(String text) {

@@ -67,7 +67,11 @@ final class CopyVerifier implements Runnable {
     private void check() throws InterruptedException {
         try {
             compareUsers();
-            hashes.compareIfDue();
+
+            // Changed users get the next snapshot.
+            if (!reporter.latest().getUsersOutdated() || hashes.isSmall()) {
+                hashes.compareIfDue();
+            }
             reporter.update(AdoptionReport.Builder::clearCheckFailure);
         } catch (IOException | RuntimeException e) {
             LOG.debug("tenant {} was not compared with etcd", tenant.name(), e);
@@ -89,7 +93,7 @@ final class CopyVerifier implements Runnable {
                         || Math.max(AuthState.EMPTY.revision(), theirs.getAuthRevision())
                                 != own.revision();
         reporter.update(report -> report.setUsersOutdated(outdated));
-        if (outdated) {
+        if (outdated && snapshots.isRested()) {
             snapshots.fetch(member, snapshot -> changedUsers.set(snapshot.users()));
         }
     }

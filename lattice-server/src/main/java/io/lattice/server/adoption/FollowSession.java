@@ -6,6 +6,7 @@ import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.Users;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.statemachine.backup.SnapshotExport;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,6 +33,9 @@ final class FollowSession {
 
     /// Changes wait this long to share a log entry. No client waits for them.
     private static final Duration BATCH_PAUSE = Duration.ofMillis(20);
+
+    /// In this time, a restored etcd is not expected to regain its former Raft index.
+    private static final long UNSEEN_SECONDS_MAX = 30;
 
     private static final int PROBES_MAX = 3_600;
 
@@ -79,8 +83,7 @@ final class FollowSession {
         long revision = probe();
         writer.requireUncompacted(compactRevision);
         resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
-        boolean needsSnapshot =
-                !writer.isCopied() || revision - writer.revision() > REPLAYED_REVISIONS_MAX;
+        boolean needsSnapshot = needsSnapshot(revision);
         // The copy's last revision is read again if etcd still has it, so that the writer can
         // compare it.
         long from = needsSnapshot ? 0 : Math.max(writer.revision(), compactRevision + 1);
@@ -88,7 +91,9 @@ final class FollowSession {
         try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
             if (needsSnapshot) {
                 LOG.info("tenant {} copies a snapshot of {}", tenant.name(), member.endpoint());
-                reporter.update(AdoptionReport.Builder::clearFailure);
+                if (!writer.isCopied()) {
+                    reporter.update(AdoptionReport.Builder::clearFailure);
+                }
                 snapshots.fetch(member, this::load);
             }
             LOG.info(
@@ -109,8 +114,20 @@ final class FollowSession {
         }
     }
 
+    /// A snapshot also proves that etcd was not restored. Only a large etcd that was seen a moment ago is spared that.
+    private boolean needsSnapshot(long revision) {
+        long unseenSeconds = Instant.now().getEpochSecond() - reporter.latest().getCurrentSecond();
+        return !writer.isCopied()
+                || revision - writer.revision() > REPLAYED_REVISIONS_MAX
+                || hashes.isSmall()
+                || unseenSeconds > UNSEEN_SECONDS_MAX;
+    }
+
     private void load(SnapshotExport snapshot) throws IOException, InterruptedException {
         writer.requireUncompacted(snapshot.compactRevision());
+        if (writer.isCopied()) {
+            hashes.requireSameHistory(snapshot, writer.completeRevision());
+        }
         snapshot.all(record -> {
             try {
                 writer.add(record);
@@ -145,7 +162,9 @@ final class FollowSession {
         if (users != null) {
             writer.users(users);
         }
-        writer.boundary(writer.revision(), hashes.compactionDue(compactRevision));
+        writer.boundary(
+                writer.revision(),
+                hashes.holdsCompactions() ? Revision.NEVER_COMPACTED : compactRevision);
         if (users != null) {
             verifier.noteUsersCopied();
         }

@@ -6,10 +6,8 @@ import io.lattice.proto.store.HashComparison;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.backup.SnapshotExport;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.KeyspaceHash;
-import io.lattice.statemachine.query.QueryExecutor;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /// Compares the copy's HashKV with etcd's. A member of etcd applies no writes while it computes that hash, which takes
 /// seconds for a gigabyte. Only a small etcd is therefore asked for it. A larger one is hashed here, from a snapshot.
 ///
-/// One thread at a time compares. Any thread may call [#compactionDue].
+/// One thread at a time compares. Any thread may call [#holdsCompactions].
 final class HashComparer {
     private static final Logger LOG = LoggerFactory.getLogger(HashComparer.class);
 
@@ -33,11 +31,8 @@ final class HashComparer {
     private final SourceSnapshots snapshots;
     private final AdoptionReporter reporter;
 
-    /// The compact revision of etcd's last hash. Nothing else reveals a compaction at revision 0 or 1.
-    private volatile long compactRevision = Revision.NEVER_COMPACTED;
-
-    /// Holds the copy's compactions back during a comparison. Hashes count only at equal compact revisions.
-    private volatile long compactionCeiling = Long.MAX_VALUE;
+    /// Whether the copy's compactions are held back. It can be hashed as if it were compacted further, but not less.
+    private volatile boolean comparing;
 
     /// Supplies etcd's hash once the copy has the same state.
     private interface SourceHash {
@@ -57,11 +52,8 @@ final class HashComparer {
         this.reporter = reporter;
     }
 
-    /// Returns the revision at which the copy is to be compacted.
-    ///
-    /// @param polled etcd's compact revision as the session knows it
-    long compactionDue(long polled) {
-        return Math.min(Math.max(polled, compactRevision), compactionCeiling);
+    boolean holdsCompactions() {
+        return comparing;
     }
 
     void compareIfDue() throws IOException, InterruptedException {
@@ -69,7 +61,7 @@ final class HashComparer {
         if (!isDue() || !(small || snapshots.isRested())) {
             return;
         }
-        compactionCeiling = Revision.NEVER_COMPACTED;
+        comparing = true;
         try {
             if (small) {
                 compareByCall();
@@ -77,22 +69,34 @@ final class HashComparer {
                 snapshots.fetch(member, this::compareBySnapshot);
             }
         } finally {
-            compactionCeiling = Long.MAX_VALUE;
+            comparing = false;
         }
     }
 
     /// Uses a snapshot that was just imported, if that saves etcd another one.
     void offer(SnapshotExport imported) throws IOException, InterruptedException {
         if (isDue() && !isSmall()) {
-            try {
-                compareBySnapshot(imported);
-            } finally {
-                compactionCeiling = Long.MAX_VALUE;
-            }
+            compareBySnapshot(imported);
         }
     }
 
-    private boolean isSmall() {
+    /// Checks that a snapshot has the copy's history up to a revision, and may therefore continue it.
+    void requireSameHistory(SnapshotExport snapshot, long revision)
+            throws IOException, InterruptedException {
+        if (snapshot.compactRevision() < tenant.state().compactRevision()) {
+            throw SourceException.restored(
+                    "it lacks the compaction at revision " + tenant.state().compactRevision());
+        }
+        HashComparison.Builder found = compare(snapshot, revision);
+        if (found.getOwnHash() != found.getSourceHash()) {
+            throw SourceException.restored(
+                    "up to revision %d, the history of %s differs from the copy"
+                            .formatted(revision, member.endpoint()));
+        }
+    }
+
+    /// Returns whether a hash or a snapshot costs etcd little.
+    boolean isSmall() {
         return reporter.latest().getUsedBytes() <= SMALL_BYTES_MAX;
     }
 
@@ -124,28 +128,34 @@ final class HashComparer {
 
     private void compareBySnapshot(SnapshotExport snapshot)
             throws IOException, InterruptedException {
-        long revision = snapshot.changes(_ -> {});
-        boolean settled = snapshot.isSettled();
-        report(
-                compare(
-                        revision,
-                        snapshot.compactRevision(),
-                        (copy, stopped) -> {
-                            KeyspaceHash hash =
-                                    KeyspaceHash.ofOriginal(
-                                            copy, tenant.keyspace(), revision, stopped);
-                            var _ =
-                                    snapshot.changes(record ->
-                                            hash.addOriginal(record.getChange(), settled));
-                            return hash.value();
-                        }));
+        report(compare(snapshot, snapshot.changes(_ -> {})));
     }
 
-    /// Waits until the copy has a revision and a compaction, and hashes both sides.
+    private HashComparison.Builder compare(SnapshotExport snapshot, long revision)
+            throws IOException, InterruptedException {
+        long compacted = snapshot.compactRevision();
+        boolean settled = snapshot.isSettled();
+        return compare(
+                revision,
+                compacted,
+                (copy, stopped) -> {
+                    KeyspaceHash hash =
+                            KeyspaceHash.ofOriginal(
+                                    copy, tenant.keyspace(), revision, compacted, stopped);
+                    var _ =
+                            snapshot.changes(record -> {
+                                if (record.getChange().getRevision() <= revision) {
+                                    hash.addOriginal(record.getChange(), settled);
+                                }
+                            });
+                    return hash.value();
+                });
+    }
+
+    /// Waits until the copy has all of a revision, and hashes both sides.
     private HashComparison.Builder compare(long revision, long compacted, SourceHash theirs)
             throws IOException, InterruptedException {
-        compactRevision = compacted;
-        compactionCeiling = compacted;
+
         while (true) {
             StateStore store = tenant.group().store();
             try (ReadView view = store.view()) {
@@ -156,9 +166,7 @@ final class HashComparer {
                                     .formatted(
                                             member.endpoint(), compacted, state.compactRevision()));
                 }
-                if (!state.isIncomplete()
-                        && state.revision() >= revision
-                        && state.compactRevision() == compacted) {
+                if (state.revision() - (state.isIncomplete() ? 1 : 0) >= revision) {
                     BooleanSupplier stopped =
                             () ->
                                     Thread.currentThread().isInterrupted()
@@ -166,9 +174,7 @@ final class HashComparer {
                     return HashComparison.newBuilder()
                             .setRevision(revision)
                             .setOwnHash(
-                                    new QueryExecutor(view)
-                                            .hashKv(state.id(), revision, stopped)
-                                            .getHash())
+                                    KeyspaceHash.of(view, state.id(), revision, compacted, stopped))
                             .setSourceHash(theirs.compute(view, stopped));
                 }
             }

@@ -44,11 +44,17 @@ final class LeaseFollower {
         this.resources = resources;
     }
 
-    /// Adds the unknown leases that some changes name. A backup of those changes needs their TTLs.
+    /// Adds the leases that some changes name, because a backup of those changes needs their TTLs. A known lease that
+    /// has or may have lost all its keys is asked for again, because its ID may have been granted anew.
     void addNamedBy(List<KeyChange> changes) throws IOException, InterruptedException {
         List<Long> named =
                 changes.stream().map(KeyChange::getLease).filter(id -> id != 0).distinct().toList();
-        copy(read(leases -> named.stream().filter(id -> leases.find(id) == null).toList()));
+        boolean deletes = changes.stream().anyMatch(KeyChange::getDeleted);
+        copy(
+                read(leases ->
+                        named.stream()
+                                .filter(id -> deletes || leases.allKeys(id, _ -> false))
+                                .toList()));
     }
 
     /// Compares the lists of leases, and passes the differences to the writer.

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 /// A failed call throws a [StatusRuntimeException] that names the endpoint. Thread-safe.
 final class SourceMember implements AutoCloseable {
 
-    static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
 
     private static final Duration HASH_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(2);

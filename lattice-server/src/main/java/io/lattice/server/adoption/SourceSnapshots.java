@@ -14,6 +14,9 @@ final class SourceSnapshots {
 
     private static final Duration PAUSE_MIN = Duration.ofSeconds(5);
 
+    /// The longest that a needed snapshot waits. etcd may compact the missing changes meanwhile.
+    private static final Duration WAIT_MAX = Duration.ofSeconds(30);
+
     /// The pause after a snapshot, as a multiple of the time that it took.
     private static final int PAUSE_FACTOR = 10;
 
@@ -33,9 +36,9 @@ final class SourceSnapshots {
         return System.nanoTime() - nextNanos >= 0;
     }
 
-    /// Waits for the end of the pause, fetches a snapshot into a temporary file, and passes it to a reader.
+    /// Waits for the end of the pause or [#WAIT_MAX], fetches a snapshot into a temporary file, and passes it to a reader.
     void fetch(SourceMember member, Reader reader) throws IOException, InterruptedException {
-        TimeUnit.NANOSECONDS.sleep(nextNanos - System.nanoTime());
+        TimeUnit.NANOSECONDS.sleep(Math.min(WAIT_MAX.toNanos(), nextNanos - System.nanoTime()));
         scratch.requireFreeBytes(member.status().getDbSize());
         Path path = scratch.create();
         try {

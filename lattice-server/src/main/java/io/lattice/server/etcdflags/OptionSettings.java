@@ -95,6 +95,7 @@ final class OptionSettings {
                 .removeIf(name ->
                         !name.startsWith("LATTICE_BACKUP_")
                                 && !name.startsWith("LATTICE_ENCRYPTION_")
+                                && !name.startsWith("LATTICE_SOURCES_")
                                 && !name.startsWith("LATTICE_UPGRADE_")
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
                                 && !name.equals("LATTICE_RAFT_AVOID_LEADERSHIP")

@@ -577,4 +577,14 @@ class EtcdCommandLineTest {
         return DevCertificates.createCa(directory.resolve("tls"), Instant.now())
                 .createServer("m1", "m1", "m1");
     }
+
+    @Test
+    void variablesNameAnEtcdToFollow() throws OptionException {
+        Map<String, String> variables =
+                Map.of("LATTICE_SOURCES_PROD_ENDPOINTS", "http://127.0.0.1:1");
+
+        var start = (EtcdCommandLine.Start) EtcdCommandLine.read(List.of(), variables, directory);
+
+        assertThat(start.config().sources()).containsOnlyKeys("prod");
+    }
 }

@@ -41,19 +41,24 @@ public final class KeyspaceHash {
     private final BooleanSupplier stopped;
     private final CRC32C crc = new CRC32C();
 
-    private KeyspaceHash(KeyReader reader, long revision, BooleanSupplier stopped) {
+    private KeyspaceHash(
+            KeyReader reader, long revision, long compactRevision, BooleanSupplier stopped) {
         this.reader = reader;
         this.stopped = stopped;
-        this.compactRevision = reader.compactRevision();
+        this.compactRevision = compactRevision;
         this.liveAt = anyKeyLives(reader, revision) ? revision : compactRevision;
         crc.update(SEED);
     }
 
-    /// Begins the hash of the original from which a keyspace was copied, at the same compact revision. The copy says which
+    /// Begins the hash of the original from which a keyspace was copied, and which may be compacted further. The copy says which
     /// records are superseded, so no index of the original is needed. The result is the copy's hash only if both are equal.
     public static KeyspaceHash ofOriginal(
-            ReadView copy, int keyspace, long revision, BooleanSupplier stopped) {
-        return new KeyspaceHash(copy.keyspace(keyspace), revision, stopped);
+            ReadView copy,
+            int keyspace,
+            long revision,
+            long compactRevision,
+            BooleanSupplier stopped) {
+        return new KeyspaceHash(copy.keyspace(keyspace), revision, compactRevision, stopped);
     }
 
     /// Adds the next record of the original.
@@ -79,6 +84,21 @@ public final class KeyspaceHash {
         return (int) crc.getValue();
     }
 
+    /// Returns the hash that a keyspace has after a compaction, which must not be below its own.
+    public static int of(
+            ReadView view,
+            int keyspace,
+            long revision,
+            long compactRevision,
+            BooleanSupplier stopped) {
+        KeyspaceHash hash =
+                new KeyspaceHash(view.keyspace(keyspace), revision, compactRevision, stopped);
+        if (revision > 0) {
+            view.passChanges(keyspace, 0, revision, hash::add);
+        }
+        return hash.value();
+    }
+
     static HashKVResponse compute(
             ReadView view,
             int keyspace,
@@ -87,14 +107,9 @@ public final class KeyspaceHash {
             BooleanSupplier stopped) {
         KeyReader reader = view.keyspace(keyspace);
         long revision = requested == 0 ? reader.revision() : requested;
-        KeyspaceHash hash = new KeyspaceHash(reader, revision, stopped);
-
-        if (revision > 0) {
-            view.passChanges(keyspace, 0, revision, hash::add);
-        }
         return HashKVResponse.newBuilder()
                 .setHeader(headers.at(reader.revision()))
-                .setHash(hash.value())
+                .setHash(of(view, keyspace, revision, reader.compactRevision(), stopped))
                 .setCompactRevision(reader.compactRevision())
                 .setHashRevision(revision)
                 .build();

@@ -177,7 +177,7 @@ class AdoptionStepsTest {
 
     private int hashOfOriginal(boolean settled, long... revisions) {
         try (ReadView view = driver.store().view()) {
-            KeyspaceHash hash = KeyspaceHash.ofOriginal(view, KEYSPACE, 9, () -> false);
+            KeyspaceHash hash = KeyspaceHash.ofOriginal(view, KEYSPACE, 9, 9, () -> false);
             for (long revision : revisions) {
                 hash.addOriginal(change(revision).getChange(), settled);
             }
