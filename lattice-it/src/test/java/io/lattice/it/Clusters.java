@@ -9,6 +9,8 @@ import io.lattice.it.manifest.ControlPlane;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
@@ -26,7 +28,7 @@ public final class Clusters
                 AfterEachCallback,
                 AfterTestExecutionCallback {
     private final List<TestCluster> running = new ArrayList<>();
-    private Path directory = Path.of("");
+    private @Nullable Path directory;
     private int shared;
 
     @Override
@@ -37,7 +39,9 @@ public final class Clusters
 
     /// A folder for the test's own files, kept after the run.
     public Path directory(String name) {
-        return directory.resolve(name);
+        // JUnit does not call beforeAll otherwise, and the files would land among the sources.
+        return Objects.requireNonNull(directory, "the field that registers Clusters must be static")
+                .resolve(name);
     }
 
     /// Starts a plain-text cluster and waits until it is ready.

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The commands of docs/adopt.md work as they are written.
 @Tag(Needs.GO)
 class AdoptPageTest {
-    @RegisterExtension final Clusters clusters = new Clusters();
+    @RegisterExtension static final Clusters clusters = new Clusters();
 
     @TempDir Path folder;
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// A source that cannot be followed is named, and the copy never mixes two histories.
 @Tag("faults")
 class AdoptionFaultsTest {
-    @RegisterExtension final Clusters clusters = new Clusters();
+    @RegisterExtension static final Clusters clusters = new Clusters();
 
     @TempDir Path folder;
 

@@ -31,7 +31,7 @@ class FollowedReleasesTest {
     /// This round has a large value, and a deletion that etcd sends in fragments.
     private static final int LARGE_ROUND = 4;
 
-    @RegisterExtension final Clusters clusters = new Clusters();
+    @RegisterExtension static final Clusters clusters = new Clusters();
 
     @TempDir Path folder;
 
