@@ -101,7 +101,7 @@ public final class KeyReads {
             if (!e.is(Refusal.ADOPTING)) {
                 throw e;
             }
-            // The copy of a running etcd serves only serializable reads.
+            // A copy that has stopped following its etcd serves only serializable reads.
             return cluster.inspect(node -> range.call(node, true));
         }
     }

@@ -21,7 +21,10 @@ import picocli.CommandLine.Option;
 final class AdoptCancelCommand extends AdminCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
 
-    @Option(names = "--force", description = "Delete the copy even if its backup lacks changes.")
+    @Option(
+            names = "--force",
+            description =
+                    "Delete the copy even if clients use it, its backup lacks changes, or etcd may be fenced.")
     private boolean force;
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -40,7 +43,9 @@ final class AdoptCancelCommand extends AdminCommand {
                             .formatted(status.getTenant()));
             return;
         }
-        if (status.getState() != AdoptionStatus.State.CANCELLING) {
+        // The cluster refuses to delete a tenant that has switched, and says so.
+        if (status.getState() != AdoptionStatus.State.CANCELLING
+                && status.getState() != AdoptionStatus.State.SWITCHED) {
             confirmation.require(question(status));
         }
         CancelAdoptionRequest request =

@@ -7,6 +7,7 @@ import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.HashComparison;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Mixin;
         sortOptions = false,
         description = {
             "Show how far a tenant has followed etcd, and whether both are equal.",
-            "The exit status is 1 unless the copy is up to date and verified."
+            "The exit status is 1 unless a switch is safe, or was made and verified."
         })
 final class AdoptStatusCommand extends ClusterCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
@@ -43,7 +44,11 @@ final class AdoptStatusCommand extends ClusterCommand {
                         }
                         out.println(verdict(status));
                     });
-            return status.getVerified() ? ExitCode.OK : ExitCode.SOFTWARE;
+            boolean good =
+                    status.getState() == AdoptionStatus.State.SWITCHED
+                            ? status.getVerified()
+                            : status.getSwitchable();
+            return good ? ExitCode.OK : ExitCode.SOFTWARE;
         }
     }
 
@@ -69,7 +74,20 @@ final class AdoptStatusCommand extends ClusterCommand {
         out.printf(
                 "Copy:    at revision %d with %s%n",
                 status.getRevision(), Table.bytes(status.getStoredBytes()));
-        if (report.getCurrentSecond() > 0) {
+        SwitchAttempt attempt = adoption.getAttempt();
+        if (attempt.getStage() == SwitchAttempt.Stage.DONE) {
+            out.printf(
+                    "Switch:  made at revision %d, %s%n",
+                    attempt.getRevision(), Moments.format(attempt.getSecond()));
+        } else if (attempt.getStage() == SwitchAttempt.Stage.ABORTED) {
+            out.printf("Switch:  the last attempt was aborted: %s%n", attempt.getFailure());
+        }
+        if (adoption.getRelayedSecond() > 0) {
+            out.printf(
+                    "Relay:   last used to write at about %s%n",
+                    Moments.format(adoption.getRelayedSecond()));
+        }
+        if (report.getCurrentSecond() > 0 && attempt.getStage() != SwitchAttempt.Stage.DONE) {
             out.printf("Lag:     it has all that etcd had %d s ago%n", status.getLagSeconds());
         }
         if (report.hasComparison()) {
@@ -84,8 +102,15 @@ final class AdoptStatusCommand extends ClusterCommand {
     }
 
     private static String verdict(AdoptionStatus status) {
+        if (status.getVerified() && status.getState() == AdoptionStatus.State.SWITCHED) {
+            return "The tenant serves, and etcd is fenced. Run `lattice adopt finish`.";
+        }
         if (status.getVerified()) {
-            return "The copy is up to date and verified.";
+            return "The copy is up to date and verified.%n%s."
+                    .formatted(
+                            status.getSwitchable()
+                                    ? "A switch is safe"
+                                    : "A switch is not safe: " + status.getBypass());
         }
         return switch (status.getState()) {
             case NONE -> "Tenant %s follows no etcd.".formatted(status.getTenant());
@@ -93,7 +118,7 @@ final class AdoptStatusCommand extends ClusterCommand {
             case STOPPED ->
                     "PROBLEM: %s.%nThe copy stays as it is. To follow etcd again, start in another tenant, or cancel and start."
                             .formatted(status.getProblem());
-            case COPYING, FOLLOWING, UNRECOGNIZED ->
+            case COPYING, FOLLOWING, SWITCHING, SWITCHED, UNRECOGNIZED ->
                     status.getProblem().isEmpty()
                             ? "Waiting for %s.".formatted(status.getWaitingFor())
                             : "PROBLEM: %s.".formatted(status.getProblem());

@@ -44,6 +44,8 @@ public final class TenantCommands {
         return new CommandLine(new AdoptParent())
                 .addSubcommand(new AdoptStartCommand(environment))
                 .addSubcommand(new AdoptStatusCommand(environment))
+                .addSubcommand(new AdoptSwitchCommand(environment))
+                .addSubcommand(new AdoptFinishCommand(environment))
                 .addSubcommand(new AdoptCancelCommand(environment));
     }
 
@@ -105,7 +107,7 @@ public final class TenantCommands {
 
     @Command(
             name = "adopt",
-            description = "Follow a running etcd without changing it, and verify the copy.",
+            description = "Follow a running etcd, verify the copy, and switch to it.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class AdoptParent extends ParentCommand {}
 }

@@ -16,6 +16,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.EtcdRelay;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Reply;
@@ -45,6 +46,7 @@ import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final RequestLimits limits;
     private final WritePacer writes;
     private final LinearizableGate gate;
+    private final EtcdRelay relay;
 
     /// The read context of each keyspace.
     private final PerKeyspace<ChunkedRead.ReadContext> places;
@@ -73,8 +76,10 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             WritePacer writes,
             FairExecutor scans,
             ActiveReads reads,
-            LinearizableGate gate) {
+            LinearizableGate gate,
+            EtcdRelay relay) {
         this.gate = gate;
+        this.relay = relay;
         this.group = group;
         this.limits = limits;
         this.writes = writes;
@@ -189,16 +194,35 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         ChunkedRead.ReadContext context = place();
         if (stream != null && observer instanceof ServerCallStreamObserver<A> call) {
             Read<A> read = new Read<>(call, context, question, stream);
-            gate.awaitRead(serializable, true, read::start, read::fail);
+            awaitRead(context.keyspace(), serializable, true, read::start, read::fail);
             return;
         }
         Reply<A> reply = new Reply<>(observer);
         Runnable whole = () -> reply.guard(() -> reply.ok(whole(question, context)));
-        gate.awaitRead(
+        awaitRead(
+                context.keyspace(),
                 serializable,
                 false,
                 () -> reply.guard(() -> context.lane().execute(whole)),
                 reply::fail);
+    }
+
+    /// Passes the gate. A linearizable read of a followed etcd's copy then also waits for etcd's revision.
+    private void awaitRead(
+            int keyspace,
+            boolean serializable,
+            boolean repeatable,
+            Runnable ready,
+            Consumer<StatusRuntimeException> refused) {
+        Runnable current =
+                () -> {
+                    if (group.keyspace(keyspace).isAdopting()) {
+                        relay.awaitCurrent(keyspace, ready, refused);
+                    } else {
+                        ready.run();
+                    }
+                };
+        gate.awaitRead(serializable, repeatable, serializable ? ready : current, refused);
     }
 
     private ChunkedRead.ReadContext place() {
@@ -356,7 +380,9 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 new CommandResponder<>(
                         reply,
                         response -> {
-                            if (request.getPhysical()) {
+                            // A followed etcd has done that before it responds.
+                            if (request.getPhysical()
+                                    && !group.keyspace(tenant.keyspace()).isAdopting()) {
                                 CompletableFuture<Void> done =
                                         group.store()
                                                 .compacted(
@@ -391,7 +417,12 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             int encodedBytes,
             CommandResponder<?> answer) {
         Command checked = checked(command, refusal, encodedBytes, answer);
-        if (checked != null) {
+        if (checked == null) {
+            return;
+        }
+        if (group.keyspace(checked.getKeyspace()).isAdopting()) {
+            relay.write(checked, answer);
+        } else {
             writes.propose(checked, answer);
         }
     }

@@ -33,7 +33,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private static final int WINDOW = 256;
 
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
-    private final Renewals renewals;
+    private final Renewer renewer;
     private final Share inFlight;
     private final Permit permit;
     private final Supplier<ResponseHeader> header;
@@ -45,6 +45,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private int toRequest;
     private boolean requestsEnded;
     private boolean over;
+
+    /// Renews a lease; see [Renewals#renew(long, Renewals.Answer)].
+    interface Renewer {
+        void renew(long lease, Renewals.Answer answer);
+    }
 
     /// Checks whether the client is authorized to renew a lease.
     interface Permit {
@@ -62,13 +67,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /// @param ended called when the stream has ended
     KeepAliveStream(
             ServerCallStreamObserver<LeaseKeepAliveResponse> call,
-            Renewals renewals,
+            Renewer renewer,
             Share inFlight,
             Permit permit,
             Supplier<ResponseHeader> header,
             Consumer<KeepAliveStream> ended) {
         this.call = call;
-        this.renewals = renewals;
+        this.renewer = renewer;
         this.inFlight = inFlight;
         this.permit = permit;
         this.header = header;
@@ -112,7 +117,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     private void renew(long id, ResponseHeader before) {
-        renewals.renew(
+        renewer.renew(
                 id,
                 new Renewals.Answer() {
                     @Override

@@ -14,6 +14,7 @@ import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.EtcdRelay;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Releasing;
@@ -80,6 +81,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final long keysBytesMax;
     private final Pools pools;
     private final WritePacer writes;
+    private final EtcdRelay relay;
 
     /// Creates the service for one Raft group.
     ///
@@ -97,7 +99,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             FairExecutor scans,
             LinearizableGate gate,
             long keysBytesMax,
-            Pools pools) {
+            Pools pools,
+            EtcdRelay relay) {
+        this.relay = relay;
         this.pools = pools;
         this.writes = writes;
         this.keysBytesMax = keysBytesMax;
@@ -124,7 +128,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
         Tenant tenant = Tenant.current();
         long ttl = tenant.leaseTtl().grant(request.getTTL());
-        if (request.getID() != 0) {
+        if (isRelayed(tenant.keyspace())) {
+            reply.guard(() -> relayGrant(tenant.route(), granting(request.getID(), ttl), reply));
+        } else if (request.getID() != 0) {
             reply.guard(() ->
                     propose(
                             tenant.route(),
@@ -133,6 +139,18 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         } else {
             reply.guard(() -> grantAnyId(tenant.route(), ttl, reply));
         }
+    }
+
+    private boolean isRelayed(int keyspace) {
+        return group.keyspace(keyspace).isAdopting();
+    }
+
+    private void relayGrant(Route route, LeaseGrantRequest grant, Reply<LeaseGrantResponse> reply) {
+        Share leases = pools.of(Limit.LEASES).of(route.keyspace());
+        // This only checks the limit. The lease counts once the copy has it.
+        leases.take(1);
+        leases.release(1);
+        relay.write(route.command().setLeaseGrant(grant).build(), new CommandResponder<>(reply));
     }
 
     private static LeaseGrantRequest granting(long id, long ttl) {
@@ -189,7 +207,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Command.Builder command = tenant.route().command().setLeaseRevoke(request);
         reply.guard(() -> {
             Credentials.sign(command, group.auth(tenant.keyspace()));
-            writes.propose(command.build(), new CommandResponder<>(reply));
+            if (isRelayed(tenant.keyspace())) {
+                relay.write(command.build(), new CommandResponder<>(reply));
+            } else {
+                writes.propose(command.build(), new CommandResponder<>(reply));
+            }
         });
     }
 
@@ -200,7 +222,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         KeepAliveStream stream =
                 new KeepAliveStream(
                         (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
-                        renewals.of(route),
+                        renewer(route),
                         pools.of(Limit.KEEPALIVES).of(route.keyspace()),
                         permit(route.keyspace()),
                         () -> header(route.keyspace()),
@@ -208,6 +230,23 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         streams.put(stream, CallLoop.current());
         stream.start();
         return stream;
+    }
+
+    /// Returns what renews a stream's leases. The stream outlasts the switch from a followed etcd.
+    private KeepAliveStream.Renewer renewer(Route route) {
+        Renewals own = renewals.of(route);
+        return (id, answer) -> {
+            if (isRelayed(route.keyspace())) {
+                relay.renew(
+                        route.keyspace(),
+                        id,
+                        answer::renewed,
+                        () -> own.renew(id, answer),
+                        answer::failed);
+            } else {
+                own.renew(id, answer);
+            }
+        };
     }
 
     /// Returns the authorization check for renewals. While authentication is enabled, the caller
@@ -271,6 +310,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Reply<LeaseTimeToLiveResponse> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
+        if (isRelayed(keyspace)) {
+            // The copy's own response is dropped, because the copy knows no remaining times.
+            Runnable permit = () -> timeToLive(keyspace, request, caller);
+            relay.ask(keyspace, LeaseGrpc.getLeaseTimeToLiveMethod(), request, permit, reply);
+            return;
+        }
         Runnable read = () -> reply.guard(() -> reply.ok(timeToLive(keyspace, request, caller)));
         // Leave the gate's callback thread, where a disk read would delay other responses.
         gate.await(() -> reply.guard(() -> scans.of(keyspace).execute(read)), reply::fail);
@@ -329,6 +374,16 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Reply<LeaseLeasesResponse> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
+        if (isRelayed(keyspace)) {
+            // The copy's own list is dropped, because it may be seconds old.
+            relay.ask(
+                    keyspace,
+                    LeaseGrpc.getLeaseLeasesMethod(),
+                    request,
+                    () -> list(keyspace, caller),
+                    reply);
+            return;
+        }
         Runnable list = () -> reply.guard(() -> reply.ok(list(keyspace, caller)));
         reply.guard(() -> scans.of(keyspace).execute(list));
     }

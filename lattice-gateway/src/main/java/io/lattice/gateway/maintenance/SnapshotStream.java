@@ -121,12 +121,15 @@ final class SnapshotStream implements ResponseMemory.Holder {
         List<EtcdMember> members = new MemberDirectory(group).asInEtcd();
         StateStore store = group.store();
         try (ReadView view = store.view()) {
-            new QueryExecutor(view).requireInspectable(keyspace);
+            new QueryExecutor(view).requireServing(keyspace);
             KeyspaceSnapshot contents =
                     new KeyspaceSnapshot(
                                     view,
                                     keyspace,
-                                    MaintenanceService.STORAGE_VERSION,
+                                    // An adopted tenant may go back to an older etcd.
+                                    view.keyspaces().get(keyspace).isAdopted()
+                                            ? KeyspaceSnapshot.PORTABLE_VERSION
+                                            : MaintenanceService.STORAGE_VERSION,
                                     () -> requireWanted(store))
                             .ofCluster(members)
                             .carrying(tenants.snapshotAccess(keyspace));

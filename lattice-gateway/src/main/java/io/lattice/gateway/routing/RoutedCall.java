@@ -11,6 +11,7 @@ import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.statemachine.txn.Refusal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -103,7 +104,11 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             headers.discardAll(TenantFence.REPEATED);
             headers.put(TenantFence.REPEATED, "true");
         } else if (now - firstRefusalNanos >= router.timeoutNanos()) {
-            call.close(tenant.elsewhere(), new Metadata());
+            call.close(
+                    trailers.containsKey(TenantFence.ADOPTING)
+                            ? ErrorMapper.status(Refusal.NOT_RELAYED)
+                            : tenant.elsewhere(),
+                    new Metadata());
             return;
         }
         pauseMs =

@@ -45,6 +45,10 @@ public final class TenantFence implements ServerInterceptor {
     static final Metadata.Key<String> MOVED_AT =
             Metadata.Key.of("lattice-moved-at", Metadata.ASCII_STRING_MARSHALLER);
 
+    /// The trailer of a call that is held because of an etcd that its tenant follows.
+    static final Metadata.Key<String> ADOPTING =
+            Metadata.Key.of("lattice-adopting", Metadata.ASCII_STRING_MARSHALLER);
+
     /// Marks a call that was refused before. It is not served while its tenant is frozen, because it
     /// would only add another refused command to the log.
     static final Metadata.Key<String> REPEATED =
@@ -230,6 +234,9 @@ public final class TenantFence implements ServerInterceptor {
                     && route.epoch() >= move.getOrigin()) {
                 trailers.put(MOVED_TO, move.getTarget());
                 trailers.put(MOVED_AT, Long.toString(move.getEpoch()));
+            }
+            if (residence.hasAdoption()) {
+                trailers.put(ADOPTING, "true");
             }
             return trailers;
         }

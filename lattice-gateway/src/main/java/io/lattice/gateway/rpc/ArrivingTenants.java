@@ -7,8 +7,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
-import io.lattice.proto.etcdserverpb.KVGrpc;
-import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.store.AdoptionReport;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// A gRPC interceptor that keeps clients away from a tenant that is being imported. Calls fail with
 /// `UNAVAILABLE`. A stream that was opened earlier ends before it gets an imported event.
 ///
-/// The copy of a running etcd also serves `Inspect` and serializable ranges, and refuses the rest with `FAILED_PRECONDITION`.
+/// A complete copy of a running etcd serves clients with the help of an [EtcdRelay]. Their calls are held while the
+/// copy is known to have outdated users, and their streams end if it stops following.
 ///
 /// Reads and commands are checked again in the state that serves them. Thread-safe.
 public final class ArrivingTenants implements ServerInterceptor {
-
     private static final Status ARRIVING = ErrorMapper.status(Refusal.ARRIVING);
+    private static final Status NOT_RELAYED = ErrorMapper.status(Refusal.NOT_RELAYED);
 
     private final GroupHandle group;
     private final EndableStreams streams = new EndableStreams();
@@ -32,8 +33,9 @@ public final class ArrivingTenants implements ServerInterceptor {
         this.group = group;
     }
 
-    private @Nullable Status refusal(int keyspace) {
-        return group.keyspace(keyspace).isArriving() ? ARRIVING : null;
+    /// Ends the idle streams that can no longer be served. Must be called periodically.
+    public void endRefused() {
+        streams.endDenied();
     }
 
     @Override
@@ -41,23 +43,47 @@ public final class ArrivingTenants implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         int keyspace = Tenant.current().keyspace();
         Keyspace state = group.keyspace(keyspace);
-        if (state.isAdopting() && mayReadCopy(call.getMethodDescriptor())) {
-            return next.startCall(call, headers);
-        }
-        if (state.isArriving()) {
-            call.close(
-                    state.isAdopting() ? ErrorMapper.status(Refusal.ADOPTING) : ARRIVING,
-                    new Metadata());
+        MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+        Refusal refusal = state.isArriving() ? refusal(state, method) : null;
+        if (refusal != null) {
+            call.close(ErrorMapper.status(refusal), new Metadata());
             return new ServerCall.Listener<>() {};
         }
+        if (method.getType().serverSendsOneMessage()) {
+            return next.startCall(call, headers);
+        }
+        if (state.isFollowing()) {
+            return streams.guard(
+                    call, headers, next, () -> hasStopped(keyspace) ? NOT_RELAYED : null);
+        }
         // Only an unused tenant can begin to arrive.
-        return state.isUnused() && !call.getMethodDescriptor().getType().serverSendsOneMessage()
-                ? streams.guard(call, headers, next, () -> refusal(keyspace))
+        return state.isUnused()
+                ? streams.guard(
+                        call,
+                        headers,
+                        next,
+                        () -> group.keyspace(keyspace).isArriving() ? ARRIVING : null)
                 : next.startCall(call, headers);
     }
 
-    private static boolean mayReadCopy(MethodDescriptor<?, ?> method) {
-        return InspectGrpc.SERVICE_NAME.equals(method.getServiceName())
-                || KVGrpc.getRangeMethod().getFullMethodName().equals(method.getFullMethodName());
+    private static @Nullable Refusal refusal(Keyspace arriving, MethodDescriptor<?, ?> method) {
+        if (!arriving.isFollowing()) {
+            return arriving.isAdopting() ? Refusal.COPY_INCOMPLETE : Refusal.ARRIVING;
+        }
+        AdoptionReport report = arriving.residence().getAdoption().getReport();
+        // A keepalive that is held would cost its client a lock, and it reveals no keys.
+        boolean renews =
+                LeaseGrpc.getLeaseKeepAliveMethod()
+                        .getFullMethodName()
+                        .equals(method.getFullMethodName());
+        return report.getUsersOutdated() && !report.getStopped() && !renews ? Refusal.FENCED : null;
+    }
+
+    /// Returns whether a tenant that has followed an etcd was stopped or cancelled.
+    private boolean hasStopped(int keyspace) {
+        Keyspace state = group.keyspace(keyspace);
+        return state.isArriving()
+                ? !state.isFollowing() || state.residence().getAdoption().getReport().getStopped()
+                : !state.isAdopted();
     }
 }

@@ -48,6 +48,8 @@ class RequiredRoleTest {
                         "lattice.admin.v1.Admin/StartAdoption",
                         "lattice.admin.v1.Admin/DescribeAdoption",
                         "lattice.admin.v1.Admin/CancelAdoption",
+                        "lattice.admin.v1.Admin/SwitchAdoption",
+                        "lattice.admin.v1.Admin/FinishAdoption",
                         "lattice.admin.v1.Admin/ImportHistory",
                         "lattice.admin.v1.Admin/CreateTenant",
                         "lattice.admin.v1.Admin/ListTenants",

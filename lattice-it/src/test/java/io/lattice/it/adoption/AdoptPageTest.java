@@ -6,13 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.Needs;
-import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.Tools;
-import io.lattice.it.recovery.Manual;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -20,8 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,10 +30,11 @@ class AdoptPageTest {
 
     @TempDir Path folder;
 
-    private final List<Manual.Block> blocks = new ArrayList<>(Manual.blocksOf("adopt.md"));
+    private PageShell page;
 
     @Test
     void anEtcdIsFollowedInspectedAndRestoredToASecond() throws IOException {
+        page = new PageShell("adopt.md", folder);
         TestCluster etcd = clusters.secure("page-etcd", new EtcdKind(true), 1);
         TestCertificates tls = Objects.requireNonNull(etcd.tls());
         Files.writeString(tls.folder().resolve("password"), "secret\n");
@@ -65,7 +61,8 @@ class AdoptPageTest {
         trial.await("the copy is verified", AdoptionStatus::getVerified);
         assertThat(trial.run("adopt", "start", "prod", "--json").orThrow().out())
                 .contains("\"FOLLOWING\"");
-        assertThat(shell(trial, next("adopt status"))).contains("equal at revision 2", "verified");
+        assertThat(shell(trial, next("adopt status") + " || test $? = 1"))
+                .contains("equal at revision 2", "verified");
         trial.awaitSaved(_ -> true);
         etcd.client(0).grantWithKeys(7, 3_600, "leased", 1);
         trial.etcdctl("put", "/config/flags", "second");
@@ -79,11 +76,8 @@ class AdoptPageTest {
         assertThat(shell(trial, next("lattice du"))).contains("config", "second", "mistake");
         var copy = KVGrpc.newBlockingStub(trial.copy(0));
         var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/config/flags"));
-        assertThatThrownBy(() -> copy.put(Trial.put("k", 1).build()))
-                .hasMessageContaining("a copy of a running etcd");
-        assertThatThrownBy(() -> copy.range(read.build()))
-                .hasMessageContaining("a copy of a running etcd");
-        assertThat(copy.range(read.setSerializable(true).build()).getCount()).isEqualTo(1);
+        assertThat(copy.range(read.build()).getKvs(0).getValue().toStringUtf8())
+                .isEqualTo("mistake");
         assertThat(shell(trial, "! lattice tenant promote trial 2>&1"))
                 .contains("a copy of a running etcd");
 
@@ -97,10 +91,13 @@ class AdoptPageTest {
         assertThat(trial.etcdctl("lease", "timetolive", "7")).contains("TTL(3600s)");
         trial.awaitProblem("etcd was restored");
 
+        assertThatThrownBy(() -> copy.range(read.build()))
+                .hasMessageContaining("a copy of a running etcd");
+        assertThat(copy.range(read.setSerializable(true).build()).getCount()).isEqualTo(1);
         shell(trial, "echo y | " + next("adopt cancel"));
         assertThat(copy.put(Trial.put("k", 1).build()).getHeader().getRevision()).isEqualTo(2);
         trial.awaitSaved(mark -> mark.getRevision() == 2);
-        assertThat(blocks).isEmpty();
+        page.requireAllUsed();
     }
 
     /// Returns a second that no later period of lag can cover.
@@ -119,25 +116,10 @@ class AdoptPageTest {
     }
 
     private String next(String words) {
-        String text = blocks.removeFirst().text();
-        assertThat(text).contains(words);
-        return text;
+        return page.next(words);
     }
 
     private String shell(Trial trial, String script) {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "env",
-                                "-C",
-                                folder.toString(),
-                                "ETCDCTL_ENDPOINTS=" + trial.lattice().endpoints(),
-                                "bash",
-                                "-ec",
-                                "program=(\"$@\"); lattice() { \"${program[@]}\" \"$@\"; }\n"
-                                        + script,
-                                "bash"));
-        command.addAll(Tools.lattice());
-        return Command.run(Trial.LIMIT, command).orThrow().out();
+        return page.run(trial.lattice().endpoints(), script);
     }
 }

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
-import io.grpc.ClientInterceptor;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.it.cluster.Await;
@@ -93,7 +94,7 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
     }
 
     /// Returns a channel to the tenant on one node.
-    io.grpc.Channel copy(int node) {
+    Channel copy(int node) {
         return TenantChannels.of(lattice, node, tenant);
     }
 
@@ -140,7 +141,10 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
                                 && status.getAdoption().getReport().getComparison().getRevision()
                                         >= revision);
         for (int node = 0; node < lattice.size(); node++) {
-            var own = MaintenanceGrpc.newBlockingStub(copy(node)).withInterceptors(login());
+            // In these tests, an etcd with TLS also has users.
+            var own =
+                    MaintenanceGrpc.newBlockingStub(
+                            etcd.tls() == null ? copy(node) : as("root", "secret", node));
             Await.until(
                     "node " + node + " has etcd's hash",
                     LIMIT,
@@ -151,15 +155,13 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
         }
     }
 
-    /// Logs in to the copy as root if etcd has TLS. Those of the tests then also have users.
-    ClientInterceptor login() {
+    /// Returns a channel to the tenant on one node, with a new login.
+    Channel as(String user, String password, int node) {
         Metadata headers = new Metadata();
-        if (etcd.tls() != null) {
-            headers.put(
-                    Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
-                    token("root", "secret"));
-        }
-        return MetadataUtils.newAttachHeadersInterceptor(headers);
+        headers.put(
+                Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token(user, password));
+        return ClientInterceptors.intercept(
+                copy(node), MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     String token(String user, String password) {
@@ -197,17 +199,18 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
                 lattice::logTails);
     }
 
+    static List<String> commandLine(TestCluster cluster, int member) throws IOException {
+        return Splitter.on('\0')
+                .omitEmptyStrings()
+                .splitToList(
+                        Files.readString(
+                                Path.of("/proc/" + cluster.process(member).pid() + "/cmdline")));
+    }
+
     /// Replaces the data of all of etcd's members by a snapshot. The cluster keeps its ID.
     void restoreEtcd(Path snapshot) throws IOException {
         for (int member = 0; member < etcd.size(); member++) {
-            List<String> running =
-                    Splitter.on('\0')
-                            .splitToList(
-                                    Files.readString(
-                                            Path.of(
-                                                    "/proc/"
-                                                            + etcd.process(member).pid()
-                                                            + "/cmdline")));
+            List<String> running = commandLine(etcd, member);
             String etcdutl = running.getFirst().replaceFirst(".*/etcd", "etcdutl");
             List<String> restore =
                     new ArrayList<>(

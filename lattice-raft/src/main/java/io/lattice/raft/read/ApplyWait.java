@@ -5,6 +5,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -41,6 +44,22 @@ public final class ApplyWait {
             return;
         }
         ready.run();
+    }
+
+    /// Blocks until a condition on the applied state holds, and returns false if the deadline comes first.
+    boolean awaitState(BooleanSupplier condition, long deadlineNanos) throws InterruptedException {
+        Semaphore woken = new Semaphore(0);
+        while (true) {
+            long seen = applied;
+            if (condition.getAsBoolean()) {
+                return true;
+            }
+            await(seen + 1, deadlineNanos, woken::release, _ -> {});
+            if (!woken.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+                    || System.nanoTime() - deadlineNanos >= 0) {
+                return condition.getAsBoolean();
+            }
+        }
     }
 
     public void advance(long index) {

@@ -1,5 +1,6 @@
 package io.lattice.raft.read;
 
+import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ReadIndexRequest;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -478,5 +480,12 @@ public final class ReadIndex {
         for (WaitingRead waiter : left) {
             waiter.failed().accept(ProposalFailure.STOPPED);
         }
+    }
+
+    /// Blocks until a condition on this node's applied state holds, and returns false if the deadline comes first.
+    /// The condition is tested after each log entry. No read index is involved.
+    public boolean awaitState(BooleanSupplier condition, long deadlineNanos)
+            throws InterruptedException {
+        return applyWait.awaitState(condition, deadlineNanos);
     }
 }

@@ -33,6 +33,7 @@ import io.lattice.proto.admin.DescribeHistoryResponse;
 import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
+import io.lattice.proto.admin.FinishAdoptionRequest;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
@@ -50,6 +51,7 @@ import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.admin.StartAdoptionRequest;
+import io.lattice.proto.admin.SwitchAdoptionRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.admin.TenantCopies;
 import io.lattice.proto.admin.TenantName;
@@ -126,7 +128,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private DescribeHistoryResponse history(Tenant tenant, long second) {
         try (ReadView view = group.store().view();
                 TimeMarks marks = new TimeMarks(view.stored(), tenant.keyspace())) {
-            new QueryExecutor(view).requireInspectable(tenant.keyspace());
+            new QueryExecutor(view).requireServing(tenant.keyspace());
             Keyspace state = view.keyspaces().get(tenant.keyspace());
             TimeMark first = marks.from(0);
             long revision = marks.revisionAt(second, state.revision());
@@ -241,21 +243,67 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void startAdoption(
             StartAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        useSource(
+                name,
+                GroupsGrpc.getStartAdoptionMethod(),
+                request.toBuilder().setTenant(name).build(),
+                observer);
+    }
+
+    @Override
+    public void switchAdoption(
+            SwitchAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        useSource(
+                name,
+                GroupsGrpc.getSwitchAdoptionMethod(),
+                request.toBuilder().setTenant(name).build(),
+                observer);
+    }
+
+    @Override
+    public void finishAdoption(
+            FinishAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        useSource(
+                name,
+                GroupsGrpc.getFinishAdoptionMethod(),
+                request.toBuilder().setTenant(name).build(),
+                observer);
+    }
+
+    @Override
+    public void cancelAdoption(
+            CancelAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
+        String name = namedOrOwn(request.getTenant());
+        useSource(
+                name,
+                GroupsGrpc.getCancelAdoptionMethod(),
+                request.toBuilder().setTenant(name).build(),
+                observer);
+    }
+
+    /// Passes a call that uses the nodes' credentials for an etcd on to the tenant's group.
+    private <Q> void useSource(
+            String tenant,
+            MethodDescriptor<Q, AdoptionStatus> method,
+            Q request,
+            StreamObserver<AdoptionStatus> observer) {
         Admitted caller = Admitted.current();
         if (caller.client().kind() != Client.Kind.INSECURE
                 && caller.rank(parts.directory().tenants().get()) != Administration.Rank.LISTED) {
             new Reply<>(observer).fail(UNLISTED);
             return;
         }
-        String name = namedOrOwn(request.getTenant());
         change(
                 observer,
                 () ->
                         parts.groups()
                                 .call(
-                                        parts.directory().named(name).group(),
-                                        GroupsGrpc.getStartAdoptionMethod(),
-                                        request.toBuilder().setTenant(name).build(),
+                                        parts.directory().named(tenant).group(),
+                                        method,
+                                        request,
                                         SOURCE_TIMEOUT));
     }
 
@@ -269,19 +317,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                         passOn(
                                 name,
                                 GroupsGrpc.getDescribeAdoptionMethod(),
-                                request.toBuilder().setTenant(name).build()));
-    }
-
-    @Override
-    public void cancelAdoption(
-            CancelAdoptionRequest request, StreamObserver<AdoptionStatus> observer) {
-        String name = namedOrOwn(request.getTenant());
-        change(
-                observer,
-                () ->
-                        passOn(
-                                name,
-                                GroupsGrpc.getCancelAdoptionMethod(),
                                 request.toBuilder().setTenant(name).build()));
     }
 

@@ -7,11 +7,14 @@ import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.Residence;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /// One attempt to follow an etcd, as the leader of one term works on it. Thread-safe.
 record AdoptedTenant(String name, GroupHandle group, Route route, long id, long term) {
@@ -34,6 +37,11 @@ record AdoptedTenant(String name, GroupHandle group, Route route, long id, long 
         return state().residence().getAdoption();
     }
 
+    /// Returns the condition on which this thread's long read of a store has to stop.
+    BooleanSupplier stopsReading(StateStore store) {
+        return () -> Thread.currentThread().isInterrupted() || !group.isCurrent(store);
+    }
+
     /// Proposes a step, and waits until this node has applied it.
     ///
     /// @throws RefusalException if the group refuses it
@@ -41,6 +49,24 @@ record AdoptedTenant(String name, GroupHandle group, Route route, long id, long 
         Command command = route.command().setAdoptionStep(step.setId(id).setTerm(term)).build();
         return (Residence)
                 Blocking.propose(group, command, Blocking.deadline(STEP_TIMEOUT)).response();
+    }
+
+    /// Takes an attempt to switch to another stage.
+    ///
+    /// @throws RefusalException if that stage does not follow the present one
+    void advance(SwitchAttempt.Builder attempt, SwitchAttempt.Stage stage)
+            throws InterruptedException {
+        var _ = apply(AdoptionStep.newBuilder().setAttempt(attempt.setStage(stage)));
+    }
+
+    /// Aborts the attempt to switch, if one is pending.
+    void abortSwitch(String failure) throws InterruptedException {
+        Keyspace state = state();
+        if (state.isSwitching()) {
+            advance(
+                    state.residence().getAdoption().getAttempt().toBuilder().setFailure(failure),
+                    SwitchAttempt.Stage.ABORTED);
+        }
     }
 
     /// Cancels the attempt, and deletes a part of the copy. Returns whether more is left.

@@ -13,13 +13,17 @@ import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.CancelAdoptionRequest;
+import io.lattice.proto.admin.FinishAdoptionRequest;
 import io.lattice.proto.admin.StartAdoptionRequest;
+import io.lattice.proto.admin.SwitchAdoptionRequest;
 import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.peer.CheckSourceReply;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.proto.store.HashComparison;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.admin.TenantDirectory;
 import io.lattice.statemachine.keyspace.FeatureLevel;
@@ -34,7 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/// Serves the calls that start, describe and cancel an adoption, for the tenants that this node hosts. Thread-safe.
+/// Serves the administrators' calls about adoptions, for the tenants that this node hosts. Thread-safe.
 public record AdoptionHandlers(
         TenantDirectory directory,
         GroupCalls groups,
@@ -44,6 +48,9 @@ public record AdoptionHandlers(
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(7);
     private static final Duration SAVE_POLL_PAUSE = Duration.ofMillis(50);
+
+    /// A tenant whose last relayed call is older than this counts as having no clients.
+    private static final long RELAYED_SECONDS = 30;
 
     /// A store can take this multiple of the bytes that etcd uses.
     private static final int DISK_FACTOR = 3;
@@ -55,6 +62,8 @@ public record AdoptionHandlers(
                 GroupsGrpc.getDescribeAdoptionMethod(),
                 (request, deadline) -> status(current(request.getTenant(), deadline)));
         service.handle(GroupsGrpc.getCancelAdoptionMethod(), this::cancel);
+        service.handle(GroupsGrpc.getSwitchAdoptionMethod(), this::requestSwitch);
+        service.handle(GroupsGrpc.getFinishAdoptionMethod(), this::finish);
         service.handle(GroupsGrpc.getCheckSourceMethod(), (request, _) -> check(request));
     }
 
@@ -80,7 +89,7 @@ public record AdoptionHandlers(
         }
         GroupHandlers.requireLevel(
                 tenant.tenant().group(), tenant.group().featureLevel(), FeatureLevel.ADOPTIONS);
-        if (state.isArriving() || !state.isUnused()) {
+        if (state.isArriving() || !state.isUnused() || state.hasSwitched()) {
             throw refusal(
                     "found the tenant %s, which has or had data; allowed one that was never used"
                             .formatted(request.getTenant()));
@@ -90,6 +99,7 @@ public record AdoptionHandlers(
                         .setId(new SecureRandom().nextLong())
                         .setSource(request.getSource())
                         .setClusterId(checkOnAllVoters(tenant, request))
+                        .setLife(resources.life().id())
                         .setStartedSecond(Instant.now().getEpochSecond());
         var _ =
                 AdoptedTenant.of(tenant.tenant(), tenant.group(), adoption.getId())
@@ -151,7 +161,8 @@ public record AdoptionHandlers(
     }
 
     private CheckSourceReply check(StartAdoptionRequest request) throws InterruptedException {
-        try (SourceCluster source = new SourceCluster(resources.sources(), request.getSource())) {
+        try (SourceCluster source =
+                resources.connect(Adoption.newBuilder().setSource(request.getSource()).build())) {
             List<SourceCluster.Survey> all = source.survey();
             SourceCluster.Survey first = all.getFirst();
             for (SourceCluster.Survey found : all) {
@@ -195,13 +206,131 @@ public record AdoptionHandlers(
     private AdoptionStatus cancel(CancelAdoptionRequest request, Deadline deadline)
             throws InterruptedException {
         HostedTenant tenant = current(request.getTenant(), deadline);
-        if (tenant.state().isFollowing() && !request.getForce()) {
+        Keyspace state = tenant.state();
+        Adoption adoption = state.residence().getAdoption();
+        if (state.hasSwitched() || (state.isSwitching() && !adoption.getReport().getStopped())) {
+            throw refusal(
+                    "found the tenant %s after the start of a switch; allowed one that only follows etcd"
+                            .formatted(request.getTenant()));
+        }
+        if (state.isFollowing() && !request.getForce()) {
+            if (Instant.now().getEpochSecond() - adoption.getRelayedSecond() < RELAYED_SECONDS) {
+                throw refusal(
+                        "nothing was changed: clients have written through Lattice in the last %d s, and would find an empty store. Point them back to etcd, or add --force"
+                                .formatted(RELAYED_SECONDS));
+            }
+            if (adoption.getAbortedFencesCount() > 0) {
+                withSource(
+                        adoption,
+                        "the fence of an aborted switch may remain",
+                        member -> SourceFence.liftAborted(member, adoption));
+            }
             requireSaved(tenant, deadline);
         }
         if (tenant.state().isAdopting()) {
             var _ = AdoptedTenant.of(tenant.tenant(), tenant.group(), request.getId()).cancelSome();
         }
         return status(tenant);
+    }
+
+    private AdoptionStatus requestSwitch(SwitchAdoptionRequest request, Deadline deadline)
+            throws InterruptedException {
+        if (request.getFence() == 0) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("lattice: found the fence 0; allowed any other number")
+                    .asRuntimeException();
+        }
+        HostedTenant tenant = current(request.getTenant(), deadline);
+        AdoptionStatus status = status(tenant);
+        Adoption adoption = status.getAdoption();
+        if (status.getState() == AdoptionStatus.State.SWITCHING
+                || status.getState() == AdoptionStatus.State.SWITCHED
+                || adoption.getAttempt().getFence() == request.getFence()) {
+            return status;
+        }
+        if (status.getState() == AdoptionStatus.State.NONE
+                || status.getState() == AdoptionStatus.State.CANCELLING) {
+            throw refusal(
+                    "found the tenant %s, which follows no etcd; allowed one that does"
+                            .formatted(request.getTenant()));
+        }
+        if (!status.getVerified()) {
+            throw refusal(
+                    "nothing was changed: "
+                            + (status.getProblem().isEmpty()
+                                    ? "the copy is waiting for " + status.getWaitingFor()
+                                    : status.getProblem()));
+        }
+        if (!status.getSwitchable() && !request.getForce()) {
+            throw refusal(
+                    "nothing was changed: %s. If you know that no client uses etcd directly, add --force"
+                            .formatted(status.getBypass()));
+        }
+        AdoptedTenant.of(tenant.tenant(), tenant.group(), adoption.getId())
+                .advance(
+                        SwitchAttempt.newBuilder()
+                                .setFence(request.getFence())
+                                .setForce(request.getForce()),
+                        SwitchAttempt.Stage.REQUESTED);
+        return status(tenant);
+    }
+
+    private AdoptionStatus finish(FinishAdoptionRequest request, Deadline deadline)
+            throws InterruptedException {
+        HostedTenant tenant = current(request.getTenant(), deadline);
+        AdoptionStatus status = status(tenant);
+        Adoption adoption = status.getAdoption();
+        if (!status.hasAdoption()) {
+            return status;
+        }
+        if (status.getState() != AdoptionStatus.State.SWITCHED) {
+            throw refusal(
+                    "found the tenant %s before its switch; allowed one after `lattice adopt switch`"
+                            .formatted(request.getTenant()));
+        }
+        if (!request.getForce()) {
+            if (!status.getWaitingFor().isEmpty()) {
+                return status;
+            }
+            HashComparison last = adoption.getReport().getComparison();
+            if (last.getOwnHash() != last.getSourceHash()) {
+                throw refusal(
+                        "nothing was changed: %s. To forget etcd anyway, add --force"
+                                .formatted(status.getProblem()));
+            }
+            withSource(
+                    adoption,
+                    "etcd cannot be left fenced",
+                    member -> {
+                        SourceFence.requireUnchanged(member, adoption.getAttempt());
+                        SourceFence.raise(member, adoption.getAttempt().getFence());
+                    });
+        }
+        var _ =
+                AdoptedTenant.of(tenant.tenant(), tenant.group(), adoption.getId())
+                        .apply(
+                                AdoptionStep.newBuilder()
+                                        .setFinish(AdoptionStep.Finish.getDefaultInstance()));
+        return status(tenant);
+    }
+
+    private interface SourceWork {
+        void run(SourceMember member) throws IOException;
+    }
+
+    /// Does some work in the adoption's etcd, and refuses the call if that fails. A copy of the cluster leaves it out.
+    private void withSource(Adoption adoption, String consequence, SourceWork work)
+            throws InterruptedException {
+        if (!resources.owns(adoption)) {
+            return;
+        }
+        try (SourceCluster source = resources.connect(adoption)) {
+            work.run(source.choose(adoption.getClusterId(), ""));
+        } catch (IOException | StatusRuntimeException e) {
+            throw refusal(
+                    "nothing was changed, because %s: %s. To go on anyway, add --force"
+                            .formatted(consequence, SourceException.describe(e)));
+        }
     }
 
     /// Waits until a tenant that has a backup has saved its present revision.

@@ -1,6 +1,7 @@
 package io.lattice.server.adoption;
 
 import com.google.common.collect.Comparators;
+import io.grpc.StatusRuntimeException;
 import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.Residence;
@@ -12,7 +13,8 @@ import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A leader's work on one adoption. It runs one [FollowSession] after another, until its thread is interrupted.
+/// A leader's work on one adoption. It runs one [FollowSession] after another, and a [FormerSource] after the
+/// switch, until its thread is interrupted.
 final class AdoptionJob implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptionJob.class);
 
@@ -42,7 +44,7 @@ final class AdoptionJob implements Runnable {
     public void run() {
         Thread reporting = Thread.ofVirtual().name("lattice-adopt-report").start(reporter);
         try {
-            while (!reporter.latest().getStopped()) {
+            while (!reporter.latest().getStopped() && tenant.adoption().getId() == tenant.id()) {
                 attempt();
             }
             // The backup of a stopped copy must go on saying that it lacks etcd's changes.
@@ -63,6 +65,7 @@ final class AdoptionJob implements Runnable {
                 throw new InterruptedException(e.getMessage());
             }
             report(e);
+            abortSwitch(e);
             boolean hasWorked = System.nanoTime() - began > PAUSE_MAX.toNanos();
             pause = hasWorked ? PAUSE_MIN : Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
             Thread.sleep(
@@ -73,16 +76,38 @@ final class AdoptionJob implements Runnable {
     }
 
     private void follow() throws IOException, InterruptedException {
-        if (overQuota.test(tenant.keyspace())) {
-            throw SourceException.overQuota(tenant.name());
-        }
+        resources.requireOwn(tenant.adoption());
+        // Only the session that was running when a switch was requested carries it out.
+        tenant.abortSwitch("the leader has changed, or following was interrupted");
         Adoption adoption = tenant.adoption();
-        try (SourceCluster source = new SourceCluster(resources.sources(), adoption.getSource())) {
+        try (SourceCluster source = resources.connect(adoption)) {
             SourceMember member = source.choose(adoption.getClusterId(), lastEndpoint);
             lastEndpoint = member.endpoint();
-            discardPartialCopy();
-            CopyWriter writer = new CopyWriter(tenant, resources, overQuota);
-            new FollowSession(tenant, resources, source, member, writer, snapshots, reporter).run();
+            SourceFence.liftAborted(member, adoption);
+            if (!tenant.state().hasSwitched()) {
+                if (overQuota.test(tenant.keyspace())) {
+                    throw SourceException.overQuota(tenant.name());
+                }
+                discardPartialCopy();
+                CopyWriter writer = new CopyWriter(tenant, resources, overQuota);
+                new FollowSession(tenant, resources, source, member, writer, snapshots, reporter)
+                        .run();
+            }
+            new FormerSource(tenant, member, reporter).run();
+        }
+    }
+
+    private void abortSwitch(Exception failure) throws InterruptedException {
+        try {
+            // The original of a copied cluster may have committed the switch.
+            if (resources.owns(tenant.adoption())) {
+                tenant.abortSwitch(SourceException.describe(failure));
+            }
+        } catch (StatusRuntimeException | RefusalException e) {
+            LOG.debug(
+                    "the switch of tenant {} is left to the next attempt or leader",
+                    tenant.name(),
+                    e);
         }
     }
 
@@ -116,7 +141,9 @@ final class AdoptionJob implements Runnable {
             LOG.warn(
                     "tenant {} {}: {}",
                     tenant.name(),
-                    stopped ? "has stopped following etcd" : "tries again to follow etcd",
+                    stopped
+                            ? "has stopped following etcd"
+                            : "has a problem with its etcd, and tries again",
                     text);
         }
         reporter.update(report -> report.setFailure(text).setStopped(stopped));

@@ -7,6 +7,7 @@ import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
+import io.lattice.proto.store.HashComparison;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,6 +41,23 @@ final class AdoptionReporter implements Runnable {
 
     synchronized AdoptionReport latest() {
         return report.build();
+    }
+
+    /// Records the hashes that were just compared with those of a member.
+    ///
+    /// @param interval the time until the next comparison
+    void noteComparison(HashComparison.Builder found, SourceMember member, Duration interval) {
+        long now = Instant.now().getEpochSecond();
+        found.setSecond(now).setNextSecond(now + interval.toSeconds());
+        if (found.getOwnHash() == found.getSourceHash()) {
+            update(known -> known.setComparison(found).setEqualSecond(now));
+            return;
+        }
+        if (found.getMembersCount() == 0) {
+            found.addMembersBuilder().setEndpoint(member.endpoint()).setHash(found.getSourceHash());
+        }
+        LOG.error("tenant {}: {}", tenant.name(), AdoptionVerdict.difference(found));
+        update(known -> known.setComparison(found));
     }
 
     @Override

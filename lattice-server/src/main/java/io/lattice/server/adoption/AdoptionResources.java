@@ -1,7 +1,10 @@
 package io.lattice.server.adoption;
 
 import io.lattice.gateway.admission.Pool;
+import io.lattice.proto.store.Adoption;
+import io.lattice.raft.ClusterLife;
 import io.lattice.server.config.SourceConfig;
+import java.io.IOException;
 import java.util.Map;
 
 /// What a node provides for following etcd clusters, and its limits.
@@ -13,7 +16,28 @@ public record AdoptionResources(
         Map<String, SourceConfig> sources,
         ScratchFiles scratch,
         int requestBytes,
-        Pool leases) {
+        Pool leases,
+        ClusterLife life) {
+
+    /// Checks that this cluster has begun an adoption. A restored or forced copy of it must leave that etcd alone.
+    void requireOwn(Adoption adoption) throws SourceException {
+        if (!owns(adoption)) {
+            throw new SourceException(
+                    life.id().isEmpty()
+                            ? SourceException.Remedy.RETRY
+                            : SourceException.Remedy.NONE,
+                    "this cluster is a copy or a successor of the one that followed etcd: found the life %s; allowed %s"
+                            .formatted(life.id(), adoption.getLife()));
+        }
+    }
+
+    boolean owns(Adoption adoption) {
+        return adoption.getLife().equals(life.id());
+    }
+
+    SourceCluster connect(Adoption adoption) throws IOException {
+        return new SourceCluster(sources, adoption);
+    }
 
     void requireRoomForLeases(int keyspace, long count) throws SourceException {
         long max = leases.of(keyspace).max();

@@ -3,6 +3,7 @@ package io.lattice.server.adoption;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.DirectClients;
 import io.lattice.proto.store.HashComparison;
 import io.lattice.proto.store.HashComparisonOrBuilder;
 import io.lattice.server.time.Durations;
@@ -23,6 +24,11 @@ public final class AdoptionVerdict {
     /// How long a comparison may be overdue.
     private static final long OVERDUE_SECONDS = 900;
 
+    /// How long no client may have bypassed the relay before a switch, and how old that knowledge may be.
+    private static final long QUIET_SECONDS = 10;
+
+    private static final long CHECKED_SECONDS = 20;
+
     private AdoptionVerdict() {}
 
     /// Describes a tenant at present, without its size.
@@ -33,11 +39,14 @@ public final class AdoptionVerdict {
     static AdoptionStatus at(String tenant, Keyspace state, long now) {
         AdoptionStatus.Builder status =
                 AdoptionStatus.newBuilder().setTenant(tenant).setRevision(state.revision());
-        if (!state.isAdopting()) {
+        if (!state.residence().hasAdoption()) {
             return status.build();
         }
         Adoption adoption = state.residence().getAdoption();
         AdoptionReport report = adoption.getReport();
+        if (state.hasSwitched()) {
+            return switched(status.setAdoption(adoption), report);
+        }
         long lag = Math.max(0, now - currentSecond(adoption, report));
         status.setAdoption(adoption).setLagSeconds(lag);
         if (adoption.getCancelled()) {
@@ -55,12 +64,57 @@ public final class AdoptionVerdict {
                     .build();
         }
         String problem = problem(report, lag, now);
-        String awaited = problem.isEmpty() ? awaited(report, lag) : "";
-        return status.setState(AdoptionStatus.State.FOLLOWING)
+        // Nobody would end the backup's period of lag after a switch.
+        boolean lagging =
+                state.backup().getSetbacksList().stream()
+                        .anyMatch(period -> period.getLagging() && period.getLastSecond() > now);
+        String awaited =
+                problem.isEmpty() ? awaited(report, lagging || lag > VERIFIED_LAG_SECONDS) : "";
+        boolean verified = problem.isEmpty() && awaited.isEmpty();
+        String bypass = bypass(report.getDirect(), now);
+        return status.setState(
+                        state.isSwitching()
+                                ? AdoptionStatus.State.SWITCHING
+                                : AdoptionStatus.State.FOLLOWING)
                 .setProblem(problem)
                 .setWaitingFor(awaited)
-                .setVerified(problem.isEmpty() && awaited.isEmpty())
+                .setVerified(verified)
+                .setBypass(bypass)
+                .setSwitchable(verified && bypass.isEmpty())
                 .build();
+    }
+
+    private static AdoptionStatus switched(AdoptionStatus.Builder status, AdoptionReport report) {
+        HashComparison comparison = report.getComparison();
+        String problem =
+                comparison.getOwnHash() == comparison.getSourceHash()
+                        ? report.getFailure()
+                        : difference(comparison);
+        return status.setState(AdoptionStatus.State.SWITCHED)
+                .setProblem(problem)
+                .setWaitingFor(
+                        problem.isEmpty() && !report.getSettled()
+                                ? "the last comparison of the hashes"
+                                : "")
+                .setVerified(problem.isEmpty() && report.getSettled())
+                .build();
+    }
+
+    /// Returns why a client may be bypassing the relay, or an empty string.
+    static String bypass(DirectClients direct, long now) {
+        if (!direct.getFailure().isEmpty()) {
+            return "etcd's metrics cannot show whether clients bypass Lattice: "
+                    + direct.getFailure();
+        }
+        if (direct.getCalls() > 0 || direct.getStreams() > 0) {
+            return "clients bypass Lattice: found %d recent calls and %d open streams in etcd; allowed none"
+                    .formatted(direct.getCalls(), direct.getStreams());
+        }
+        return now - direct.getCheckedSecond() > CHECKED_SECONDS
+                        || direct.getCheckedSecond() - direct.getQuietSecond() < QUIET_SECONDS
+                ? "etcd has not yet been seen without direct clients for %d s"
+                        .formatted(QUIET_SECONDS)
+                : "";
     }
 
     /// Returns the time from which the copy may lack changes.
@@ -94,8 +148,8 @@ public final class AdoptionVerdict {
                 : "";
     }
 
-    private static String awaited(AdoptionReport report, long lag) {
-        if (report.getCurrentSecond() == 0 || lag > VERIFIED_LAG_SECONDS) {
+    private static String awaited(AdoptionReport report, boolean lagging) {
+        if (report.getCurrentSecond() == 0 || lagging) {
             return "etcd's newest changes";
         }
         if (report.getUsersOutdated()) {

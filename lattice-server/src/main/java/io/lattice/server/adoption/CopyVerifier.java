@@ -86,15 +86,16 @@ final class CopyVerifier implements Runnable {
         if (changedUsers.get() != null) {
             return;
         }
-        AuthStatusResponse theirs = member.authStatus();
-        AuthState own = tenant.state().auth();
-        boolean outdated =
-                theirs.getEnabled() != own.enabled()
-                        || Math.max(AuthState.EMPTY.revision(), theirs.getAuthRevision())
-                                != own.revision();
+        boolean outdated = differ(member.authStatus(), tenant.state().auth());
         reporter.update(report -> report.setUsersOutdated(outdated));
-        if (outdated && snapshots.isRested()) {
+        if (outdated) {
             snapshots.fetch(member, snapshot -> changedUsers.set(snapshot.users()));
         }
+    }
+
+    /// Returns whether etcd has other users or roles than the copy.
+    static boolean differ(AuthStatusResponse theirs, AuthState own) {
+        return theirs.getEnabled() != own.enabled()
+                || Math.max(AuthState.EMPTY.revision(), theirs.getAuthRevision()) != own.revision();
     }
 }

@@ -182,13 +182,18 @@ final class CopyWriter {
         send();
     }
 
+    /// Sends what was added since the last boundary. All changes of their revisions must be among that.
+    void flush() throws IOException, InterruptedException {
+        boundary(last.main(), Revision.NEVER_COMPACTED);
+    }
+
     /// Adds a record, after sending the part if it is full. The copy stays readable if the part can end with a boundary.
     private void append(HistoryRecord record, boolean afterRevision)
             throws IOException, InterruptedException {
         int bytes = record.getSerializedSize() + RECORD_BYTES;
         if (!part.isEmpty() && partBytes + bytes > PART_BYTES) {
             if (isCopied() && afterRevision) {
-                boundary(last.main(), Revision.NEVER_COMPACTED);
+                flush();
             } else {
                 send();
             }

@@ -1,21 +1,24 @@
 package io.lattice.server.adoption;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.Deadline;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.Users;
 import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.statemachine.backup.SnapshotExport;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Follows one member of etcd until something fails. It checks that etcd still continues the copy, catches up, and then
-/// appends each change. One thread runs it once.
+/// Follows one member of etcd until something fails or the tenant has switched. It checks that etcd still continues the
+/// copy, catches up, and then appends each change. One thread runs it once.
 final class FollowSession {
     private static final Logger LOG = LoggerFactory.getLogger(FollowSession.class);
 
@@ -31,9 +34,6 @@ final class FollowSession {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
     private static final Duration EVENT_WAIT = Duration.ofMillis(200);
 
-    /// Changes wait this long to share a log entry. No client waits for them.
-    private static final Duration BATCH_PAUSE = Duration.ofMillis(20);
-
     /// In this time, a restored etcd is not expected to regain its former Raft index.
     private static final long UNSEEN_SECONDS_MAX = 30;
 
@@ -48,6 +48,7 @@ final class FollowSession {
     private final LeaseFollower leases;
     private final HashComparer hashes;
     private final CopyVerifier verifier;
+    private final BypassMeter bypass;
 
     /// etcd's revisions at earlier times, which the copy has not reached yet.
     private final ArrayDeque<Probe> probes = new ArrayDeque<>();
@@ -75,10 +76,11 @@ final class FollowSession {
         this.leases = new LeaseFollower(tenant, member, writer, resources);
         this.hashes = new HashComparer(tenant, source, member, snapshots, reporter);
         this.verifier = new CopyVerifier(tenant, source, member, snapshots, reporter, hashes);
+        this.bypass = new BypassMeter(source, member, reporter);
         this.compactRevision = tenant.state().compactRevision();
     }
 
-    /// Follows the member. It ends only by throwing.
+    /// Follows the member, and returns once the tenant has switched.
     void run() throws IOException, InterruptedException {
         long revision = probe();
         writer.requireUncompacted(compactRevision);
@@ -101,17 +103,60 @@ final class FollowSession {
                     tenant.name(),
                     member.endpoint(),
                     writer.revision());
-            Thread verifying =
-                    Thread.ofPlatform().name("lattice-adopt-verify").daemon().start(verifier);
-            try {
-                while (true) {
-                    advance(feed);
-                }
-            } finally {
-                verifying.interrupt();
-                Uninterruptibles.joinUninterruptibly(verifying);
-            }
+            follow(feed);
         }
+    }
+
+    private void follow(ChangeFeed feed) throws IOException, InterruptedException {
+        List<Thread> helpers =
+                List.of(
+                        Thread.ofPlatform().name("lattice-adopt-verify").daemon().start(verifier),
+                        Thread.ofVirtual().name("lattice-adopt-bypass").start(bypass));
+        try {
+            while (!isSwitchDue()) {
+                // After the watch has ended, the changes that it has delivered are still stored.
+                if (!feed.hasEnded()) {
+                    poll(feed);
+                }
+                append(feed);
+            }
+            new Switchover(tenant, member)
+                    .run((revision, deadline) -> complete(feed, revision, deadline));
+        } finally {
+            helpers.forEach(Thread::interrupt);
+            helpers.forEach(Uninterruptibles::joinUninterruptibly);
+        }
+    }
+
+    /// Returns whether a switch is requested. It aborts the request instead if clients bypass the relay by now.
+    private boolean isSwitchDue() throws InterruptedException {
+        if (!tenant.state().isSwitching()) {
+            return false;
+        }
+        SwitchAttempt attempt = tenant.adoption().getAttempt();
+        if (attempt.getForce()) {
+            return true;
+        }
+        if (!bypass.hasCheckedFor(attempt)) {
+            return false;
+        }
+        String found =
+                AdoptionVerdict.bypass(
+                        reporter.latest().getDirect(), Instant.now().getEpochSecond());
+        if (!found.isEmpty()) {
+            tenant.abortSwitch(found);
+        }
+        return found.isEmpty();
+    }
+
+    private void complete(ChangeFeed feed, long revision, Deadline deadline)
+            throws IOException, InterruptedException {
+        while (writer.completeRevision() < revision) {
+            Switchover.requireTime(deadline);
+            append(feed);
+        }
+        writer.boundary(revision, member.compactRevision(compactRevision));
+        leases.complete(deadline);
     }
 
     /// A snapshot also proves that etcd was not restored. Only a large etcd that was seen a moment ago is spared that.
@@ -139,11 +184,7 @@ final class FollowSession {
         hashes.offer(snapshot);
     }
 
-    private void advance(ChangeFeed feed) throws IOException, InterruptedException {
-        // After the watch has ended, the changes that it has delivered are still stored.
-        if (!feed.hasEnded()) {
-            poll(feed);
-        }
+    private void append(ChangeFeed feed) throws IOException, InterruptedException {
         ChangeFeed.Batch batch = feed.take(EVENT_WAIT);
         leases.addNamedBy(batch.changes());
         for (KeyChange change : batch.changes()) {
@@ -151,9 +192,6 @@ final class FollowSession {
         }
         if (batch.changes().isEmpty() ? writer.isAtBoundary() : batch.complete()) {
             commit();
-        }
-        if (feed.receivedRevision() - writer.revision() < batch.changes().size()) {
-            Thread.sleep(BATCH_PAUSE);
         }
     }
 
@@ -204,6 +242,10 @@ final class FollowSession {
             throw SourceException.restored(
                     "found the Raft index %d; allowed %d or more"
                             .formatted(status.getRaftIndex(), knownIndex));
+        }
+        if (!SourceCluster.alarms(status).isEmpty()) {
+            // The request of an aborted switch may have arrived late.
+            SourceFence.liftAborted(member, tenant.adoption());
         }
         reporter.update(report ->
                 report.setEndpoint(member.endpoint())

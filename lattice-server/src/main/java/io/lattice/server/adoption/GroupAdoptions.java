@@ -63,7 +63,7 @@ public final class GroupAdoptions implements AutoCloseable {
         Set<Work> present = new HashSet<>();
         for (Tenant tenant : tenants.get()) {
             Keyspace state = group.keyspace(tenant.keyspace());
-            if (state.isAdopting()) {
+            if (state.residence().hasAdoption()) {
                 Adoption adoption = state.residence().getAdoption();
                 present.add(
                         new Work(
@@ -75,6 +75,7 @@ public final class GroupAdoptions implements AutoCloseable {
                 .map(Work::tenant)
                 .filter(tenant ->
                         present.stream().noneMatch(work -> work.tenant().id() == tenant.id()))
+                .filter(tenant -> tenant.state().isUnused())
                 .forEach(this::reclaim);
         seen = present;
         Set<Work> due = !present.isEmpty() && group.view().isReadyLeader() ? present : Set.of();

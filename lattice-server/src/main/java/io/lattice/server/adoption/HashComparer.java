@@ -166,11 +166,8 @@ final class HashComparer {
                                     .formatted(
                                             member.endpoint(), compacted, state.compactRevision()));
                 }
-                if (state.revision() - (state.isIncomplete() ? 1 : 0) >= revision) {
-                    BooleanSupplier stopped =
-                            () ->
-                                    Thread.currentThread().isInterrupted()
-                                            || !tenant.group().isCurrent(store);
+                if (state.completeRevision() >= revision) {
+                    BooleanSupplier stopped = tenant.stopsReading(store);
                     return HashComparison.newBuilder()
                             .setRevision(revision)
                             .setOwnHash(
@@ -183,17 +180,7 @@ final class HashComparer {
     }
 
     private void report(HashComparison.Builder found) {
-        long now = Instant.now().getEpochSecond();
-        found.setSecond(now).setNextSecond(now + intervalSeconds());
-        if (found.getOwnHash() == found.getSourceHash()) {
-            reporter.update(report -> report.setComparison(found).setEqualSecond(now));
-            return;
-        }
-        if (found.getMembersCount() == 0) {
-            found.addMembersBuilder().setEndpoint(member.endpoint()).setHash(found.getSourceHash());
-        }
-        LOG.error("tenant {}: {}", tenant.name(), AdoptionVerdict.difference(found));
-        reporter.update(report -> report.setComparison(found));
+        reporter.noteComparison(found, member, source.config().compareInterval());
     }
 
     /// Adds the hashes of etcd's members, which may differ from each other. Only one of them works at a time.

@@ -1,14 +1,18 @@
 package io.lattice.server.adoption;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
+import io.grpc.Deadline;
 import io.lattice.gateway.groups.Blocking;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -74,17 +78,46 @@ final class LeaseFollower {
         copy(rechecked);
     }
 
+    /// Gives the copy exactly the leases of a fenced etcd. The copy must have all of etcd's changes.
+    void complete(Deadline deadline) throws IOException, InterruptedException {
+        Set<Long> listed = member.leases();
+        Set<Long> known = Set.copyOf(read(LeaseReader::ids));
+        for (List<Long> ended : Iterables.partition(Sets.difference(known, listed), ENDED_MAX)) {
+            writer.endLeases(ended);
+            writer.flush();
+        }
+        for (List<Long> missing :
+                Iterables.partition(Sets.difference(listed, known), CALLS_IN_FLIGHT_MAX)) {
+            Switchover.requireTime(deadline);
+            copy(missing);
+        }
+        writer.flush();
+        int count = tenant.group().store().leaseCount(tenant.keyspace());
+        if (count != listed.size()) {
+            throw new SourceException(
+                    "found %d leases in the copy; allowed etcd's %d"
+                            .formatted(count, listed.size()));
+        }
+    }
+
     private void copy(List<Long> ids) throws IOException, InterruptedException {
-        for (List<Long> some : Lists.partition(ids, CALLS_IN_FLIGHT_MAX)) {
-            Map<Long, Long> ttls = Blocking.askAll(some, member::grantedTtl);
-            for (long id : some) {
-                // A call that has failed is made again, and then throws its cause.
-                long ttl = ttls.computeIfAbsent(id, member::grantedTtl);
-                if (ttl > 0 && ttl != copiedTtl(id)) {
-                    writer.lease(id, ttl);
-                }
+        for (LeaseTimeToLiveResponse lease : askAll(member, ids).values()) {
+            if (lease.getGrantedTTL() > 0 && lease.getGrantedTTL() != copiedTtl(lease.getID())) {
+                writer.lease(lease.getID(), lease.getGrantedTTL());
             }
         }
+    }
+
+    /// Asks for the times of some leases. One that has ended has the granted TTL 0.
+    static Map<Long, LeaseTimeToLiveResponse> askAll(SourceMember member, List<Long> ids)
+            throws InterruptedException {
+        Map<Long, LeaseTimeToLiveResponse> all = new LinkedHashMap<>();
+        for (List<Long> some : Lists.partition(ids, CALLS_IN_FLIGHT_MAX)) {
+            all.putAll(Blocking.askAll(some, member::timeToLive));
+            // A call that has failed is made again, and then throws its cause.
+            some.forEach(id -> all.computeIfAbsent(id, member::timeToLive));
+        }
+        return all;
     }
 
     private long copiedTtl(long id) {

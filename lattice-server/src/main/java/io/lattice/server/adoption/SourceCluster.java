@@ -6,14 +6,18 @@ import io.lattice.gateway.security.CommandTls;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
+import io.lattice.proto.store.Adoption;
 import io.lattice.raft.files.TextFiles;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.SourceConfig;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.net.http.HttpClient;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +32,12 @@ final class SourceCluster implements AutoCloseable {
 
     private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
 
+    /// Relayed clients wait for a survey, so a silent endpoint must not hold it up for long.
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
     private final SourceConfig config;
+    private final @Nullable SslContext tls;
+    private final String label;
     private final List<SourceMember> members;
 
     /// What an endpoint has responded.
@@ -45,7 +54,8 @@ final class SourceCluster implements AutoCloseable {
     }
 
     /// Reads the files of a source, without connecting yet.
-    SourceCluster(Map<String, SourceConfig> sources, String name) throws IOException {
+    SourceCluster(Map<String, SourceConfig> sources, Adoption adoption) throws IOException {
+        String name = adoption.getSource();
         SourceConfig found = sources.get(name);
         if (found == null) {
             throw new SourceException(
@@ -58,14 +68,17 @@ final class SourceCluster implements AutoCloseable {
         }
         boolean secure =
                 found.endpoints().stream().anyMatch(url -> "https".equals(url.getScheme()));
-        SslContext tls =
+        this.label = "lattice-%x".formatted(adoption.getId());
+        this.tls =
                 secure
                         ? CommandTls.context(found.ca(), found.certificate(), found.key(), true)
                         : null;
         AuthenticateRequest login = login(found);
         this.config = found;
         this.members =
-                found.endpoints().stream().map(url -> new SourceMember(url, tls, login)).toList();
+                found.endpoints().stream()
+                        .map(url -> new SourceMember(url, tls, login, label))
+                        .toList();
     }
 
     private static @Nullable AuthenticateRequest login(SourceConfig config) throws IOException {
@@ -91,6 +104,20 @@ final class SourceCluster implements AutoCloseable {
         return config;
     }
 
+    /// Returns the label of the adoption's own calls in etcd's metrics.
+    String label() {
+        return label;
+    }
+
+    /// Returns a client for the members' HTTP routes. The caller closes it.
+    HttpClient openHttp() {
+        HttpClient.Builder http =
+                HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .proxy(HttpClient.Builder.NO_PROXY);
+        return (tls instanceof JdkSslContext jdk ? http.sslContext(jdk.context()) : http).build();
+    }
+
     List<SourceMember> members() {
         return members;
     }
@@ -100,8 +127,9 @@ final class SourceCluster implements AutoCloseable {
         return List.copyOf(Blocking.askAll(members, SourceCluster::survey).values());
     }
 
-    private static Survey survey(SourceMember member) {
+    private static Survey survey(SourceMember member) throws InterruptedException {
         try {
+            member.awaitConnection(Blocking.deadline(CONNECT_TIMEOUT));
             member.logIn();
             StatusResponse status = member.status();
             String problem = problem(member, status);

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -23,6 +25,7 @@ import io.lattice.proto.etcdserverpb.AuthRoleListRequest;
 import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthStatusResponse;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
+import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -30,8 +33,11 @@ import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseLeasesRequest;
 import io.lattice.proto.etcdserverpb.LeaseStatus;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.proto.etcdserverpb.StatusRequest;
@@ -55,18 +61,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The connection to one member of a followed etcd. It offers no call that changes keys, leases, users or alarms.
-/// A failed call throws a [StatusRuntimeException] that names the endpoint. Thread-safe.
+/// The connection to one member of a followed etcd. Unless a method says otherwise, a failed call throws a
+/// [StatusRuntimeException] that names the endpoint. Thread-safe.
 final class SourceMember implements AutoCloseable {
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
 
-    private static final Duration HASH_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration CONNECT_POLL_PAUSE = Duration.ofMillis(5);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(2);
     private static final int RESPONSE_BYTES_MAX = 2 * LatticeConfig.REQUEST_BYTES_MAX;
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
     private static final Metadata.Key<String> TOKEN =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    /// etcd counts its calls by the value of this header.
+    private static final Metadata.Key<String> CLIENT =
+            Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
 
     private final URI endpoint;
     private final ManagedChannel connection;
@@ -75,11 +86,23 @@ final class SourceMember implements AutoCloseable {
     /// The connection with the current token.
     private volatile Channel channel;
 
-    SourceMember(URI endpoint, @Nullable SslContext tls, @Nullable AuthenticateRequest login) {
+    /// Creates the connection, without connecting yet.
+    ///
+    /// @param label tells this connection's calls from other clients' in etcd's metrics
+    SourceMember(
+            URI endpoint,
+            @Nullable SslContext tls,
+            @Nullable AuthenticateRequest login,
+            String label) {
+        Metadata headers = new Metadata();
+        headers.put(CLIENT, label);
         this.endpoint = endpoint;
         this.login = login;
         this.connection =
-                Channels.builder(endpoint, tls).maxInboundMessageSize(RESPONSE_BYTES_MAX).build();
+                Channels.builder(endpoint, tls)
+                        .maxInboundMessageSize(RESPONSE_BYTES_MAX)
+                        .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                        .build();
         this.channel = connection;
     }
 
@@ -87,8 +110,28 @@ final class SourceMember implements AutoCloseable {
         return endpoint.toString();
     }
 
+    /// Returns whether the connection is open, and starts to open it otherwise.
+    boolean isConnected() {
+        return connection.getState(true) == ConnectivityState.READY;
+    }
+
+    /// Fails unless the connection is opened or refused in time. A call then gives the reason of a refusal.
+    void awaitConnection(Deadline deadline) throws InterruptedException {
+        while (!isConnected()
+                && connection.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+            if (deadline.isExpired()) {
+                throw named(Status.DEADLINE_EXCEEDED.asException());
+            }
+            Thread.sleep(CONNECT_POLL_PAUSE);
+        }
+    }
+
     /// Gets a token, if there is a password and etcd has authentication enabled.
     void logIn() {
+        logIn(CALL_TIMEOUT);
+    }
+
+    void logIn(Duration timeout) {
         if (login == null) {
             return;
         }
@@ -99,7 +142,7 @@ final class SourceMember implements AutoCloseable {
                     ClientCalls.blockingUnaryCall(
                                     connection,
                                     AuthGrpc.getAuthenticateMethod(),
-                                    within(CALL_TIMEOUT),
+                                    within(timeout),
                                     login)
                             .getToken());
             channel =
@@ -144,7 +187,18 @@ final class SourceMember implements AutoCloseable {
 
     /// Returns the cluster's current revision, linearizably.
     long revision() {
-        return call(KVGrpc.getRangeMethod(), probe().build()).getHeader().getRevision();
+        return header(CALL_TIMEOUT).getRevision();
+    }
+
+    /// Returns the header of a linearizable read.
+    ResponseHeader header(Duration timeout) {
+        return call(KVGrpc.getRangeMethod(), probe().build(), timeout).getHeader();
+    }
+
+    /// Returns the number of the cluster's members, including learners.
+    int memberCount() {
+        return call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+                .getMembersCount();
     }
 
     /// Returns the compact revision if it is above a known one, and otherwise that one. Only a refused watch names
@@ -182,12 +236,10 @@ final class SourceMember implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /// Returns the TTL with which a lease was granted, or 0 if it has ended.
-    long grantedTtl(long lease) {
+    LeaseTimeToLiveResponse timeToLive(long lease) {
         return call(
-                        LeaseGrpc.getLeaseTimeToLiveMethod(),
-                        LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
-                .getGrantedTTL();
+                LeaseGrpc.getLeaseTimeToLiveMethod(),
+                LeaseTimeToLiveRequest.newBuilder().setID(lease).build());
     }
 
     /// Hashes the history up to a revision, or up to the newest one if that is 0.
@@ -284,21 +336,38 @@ final class SourceMember implements AutoCloseable {
         }
     }
 
-    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+    <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
         return call(method, request, CALL_TIMEOUT);
     }
 
     private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        try {
+            return send(method, request, Blocking.deadline(timeout));
+        } catch (StatusRuntimeException e) {
+            throw named(e);
+        }
+    }
+
+    /// Makes a call with one request and one response. A failure has etcd's own status.
+    <Q, A> A send(MethodDescriptor<Q, A> method, Q request, Deadline deadline) {
         for (boolean mayLogIn = login != null; ; mayLogIn = false) {
             try {
-                return ClientCalls.blockingUnaryCall(channel, method, within(timeout), request);
+                return ClientCalls.blockingUnaryCall(
+                        channel, method, CallOptions.DEFAULT.withDeadline(deadline), request);
             } catch (StatusRuntimeException e) {
                 if (!mayLogIn || !needsLogin(e)) {
-                    throw named(e);
+                    throw e;
                 }
                 logIn();
             }
         }
+    }
+
+    /// Returns whether etcd has refused this connection's credentials.
+    static boolean isUnauthorized(StatusRuntimeException failure) {
+        return needsLogin(failure)
+                || Stream.of(Refusal.AUTH_FAILED, Refusal.PERMISSION_DENIED, Refusal.USER_NOT_FOUND)
+                        .anyMatch(refusal -> is(failure, refusal));
     }
 
     private static boolean needsLogin(StatusRuntimeException failure) {
@@ -307,7 +376,7 @@ final class SourceMember implements AutoCloseable {
                 || is(failure, Refusal.USER_EMPTY);
     }
 
-    private static boolean is(StatusRuntimeException failure, Refusal refusal) {
+    static boolean is(StatusRuntimeException failure, Refusal refusal) {
         return String.valueOf(failure.getStatus().getDescription()).contains(refusal.text());
     }
 
@@ -317,6 +386,10 @@ final class SourceMember implements AutoCloseable {
 
     private StatusRuntimeException named(Exception failure) {
         Status status = Status.fromThrowable(failure);
+        if (String.valueOf(status.getDescription()).startsWith(endpoint())) {
+            // The login within a call has failed.
+            return status.asRuntimeException();
+        }
         String reason =
                 switch (status.getCode()) {
                     case DEADLINE_EXCEEDED -> "no response in time";

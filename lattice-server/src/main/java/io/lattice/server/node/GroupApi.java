@@ -38,6 +38,7 @@ import io.lattice.gateway.watch.WatchContext;
 import io.lattice.gateway.watch.WatchService;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.admin.AdminService;
+import io.lattice.server.adoption.ClientRelay;
 import io.lattice.server.config.LatticeConfig;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +57,8 @@ final class GroupApi {
     private final LinearizableGate gate;
     private final CorruptMember corruptMember;
     private final RequireLeader requireLeader;
+    private final ArrivingTenants arriving;
+    private final ClientRelay relay;
     private final LeaseService leases;
     private final KvService keys;
     private final WaitingCalls waiting;
@@ -84,6 +87,14 @@ final class GroupApi {
         this.gate = new LinearizableGate(node.manifests(), raft.readIndex(), limits.timeout());
         this.corruptMember = new CorruptMember(raft, headers);
         this.requireLeader = new RequireLeader(() -> raft.view().leader() != null);
+        this.arriving = new ArrivingTenants(raft);
+        this.relay =
+                new ClientRelay(
+                        raft,
+                        headers,
+                        () -> node.tenants().get().of(name),
+                        node.adoption(),
+                        limits.timeout());
         this.leases =
                 new LeaseService(
                         raft,
@@ -94,8 +105,9 @@ final class GroupApi {
                         scans,
                         gate,
                         memory.bytesMax(),
-                        pools);
-        this.keys = new KvService(raft, headers, limits, writes, scans, node.reads(), gate);
+                        pools,
+                        relay);
+        this.keys = new KvService(raft, headers, limits, writes, scans, node.reads(), gate, relay);
         this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
         this.watches =
                 new WatchService(
@@ -137,8 +149,7 @@ final class GroupApi {
                         requireLeader,
                         authentication.gate(),
                         fence);
-        List<ServerInterceptor> beforeData =
-                List.of(new ArrivingTenants(raft), corruptMember, new SpaceGate(space));
+        List<ServerInterceptor> beforeData = List.of(arriving, corruptMember, new SpaceGate(space));
         return Stream.concat(dataServices().map(behind(beforeData)), clusterServices(space))
                 .map(behind(beforeAll))
                 .toList();
@@ -201,6 +212,11 @@ final class GroupApi {
                         "the check of the users' access",
                         NodeContext.ACCESS_POLL_PAUSE,
                         authentication::endDenied),
+                node.logged(
+                        "the check of arriving tenants' streams",
+                        NodeContext.ACCESS_POLL_PAUSE,
+                        arriving::endRefused),
+                node.logged("the check of relayed calls", ClientRelay.POLL_PAUSE, relay::poll),
                 PeriodicTask.logged(
                         node.threads().watchHistory(),
                         "the check for a leader",
@@ -284,5 +300,6 @@ final class GroupApi {
     void stop() {
         polls.forEach(PeriodicTask::stop);
         authentication.stop();
+        relay.close();
     }
 }

@@ -39,7 +39,8 @@ record NodeContext(
                 config.sources(),
                 new ScratchFiles(config.paths().dataDir()),
                 RequestSize.bytesMax(config),
-                pools().of(Limit.LEASES));
+                pools().of(Limit.LEASES),
+                access.adminParts().groups().life());
     }
 
     /// Returns a task whose failures are logged.

@@ -118,7 +118,7 @@ public final class MoveRequests {
         if (state.getResidence().hasAdoption()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which follows an etcd; allowed a tenant that serves clients"
+                    "found the tenant %s, which is adopting an etcd; allowed a tenant after `lattice adopt finish` or `cancel`"
                             .formatted(name));
         }
         if (state.getResidence().getState() == Residence.State.ARRIVING

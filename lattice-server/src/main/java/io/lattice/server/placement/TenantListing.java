@@ -166,7 +166,7 @@ public final class TenantListing {
         if (!TenantSettings.isActive(document)) {
             return TenantStatus.State.SUSPENDED;
         }
-        if (residence.hasAdoption()) {
+        if (residence.hasAdoption() && residence.getState() == Residence.State.ARRIVING) {
             return TenantStatus.State.FOLLOWING;
         }
         return residence.getState() == Residence.State.ARRIVING

@@ -5,16 +5,22 @@ import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.lease.Lessor;
 import io.lattice.statemachine.mvcc.EntryBatch;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the steps with which a keyspace follows a running etcd. An adoption is an import that only the
 /// group's leader continues, so [ImportOperations] stores the records. Only the apply thread uses this class.
 final class AdoptionOperations {
+
+    /// How many fences of aborted switches are remembered. A late request may raise one again.
+    private static final int ABORTED_FENCES_MAX = 8;
 
     private final Lessor lessor;
     private final ImportOperations imports;
@@ -46,10 +52,17 @@ final class AdoptionOperations {
             }
             case RESTART -> restart(batch, before);
             case APPEND -> append(batch, before, step.getAppend());
-            case REPORT -> {
-                Residence.Builder after = before.residence().toBuilder();
-                after.getAdoptionBuilder().setReport(step.getReport());
-                batch.setResidence(before.id(), after.build());
+            case REPORT -> edit(batch, before, adoption -> adoption.setReport(step.getReport()));
+            case RELAYED_SECOND ->
+                    edit(
+                            batch,
+                            before,
+                            adoption -> adoption.setRelayedSecond(step.getRelayedSecond()));
+            case ATTEMPT -> advance(batch, before, step.getAttempt());
+            case LEASE_TIMES -> inheritTimes(batch, before.id(), step.getLeaseTimes());
+            case FINISH -> {
+                batch.setResidence(
+                        before.id(), before.residence().toBuilder().clearAdoption().build());
                 yield null;
             }
             case STEP_NOT_SET ->
@@ -63,13 +76,106 @@ final class AdoptionOperations {
             return false;
         }
         Adoption known = before.residence().getAdoption();
-        if (!before.isAdopting() || known.getId() != step.getId()) {
+        if (!before.residence().hasAdoption() || known.getId() != step.getId()) {
             return true;
         }
-        return !step.hasCancel()
-                && (step.getTerm() != term
-                        || known.getCancelled()
-                        || known.getReport().getStopped());
+        boolean stopped = known.getReport().getStopped();
+        boolean runs = !stopped && !known.getCancelled();
+        boolean leads = runs && step.getTerm() == term;
+        boolean allowed =
+                switch (step.getStepCase()) {
+                    case CANCEL -> before.isAdopting() && (stopped || !before.isSwitching());
+                    case RELAYED_SECOND -> before.isAdopting();
+                    case RESTART, APPEND -> before.isAdopting() && leads;
+                    case ATTEMPT ->
+                            before.isFollowing()
+                                    && (step.getAttempt().getStage()
+                                                    == SwitchAttempt.Stage.REQUESTED
+                                            ? runs
+                                            : leads);
+                    case REPORT -> leads;
+                    case LEASE_TIMES -> before.hasSwitched() && leads;
+                    case FINISH -> before.hasSwitched();
+                    case BEGIN, STEP_NOT_SET -> true;
+                };
+        return !allowed;
+    }
+
+    private static @Nullable Refusal edit(
+            EntryBatch batch, Keyspace before, Consumer<Adoption.Builder> change) {
+        Residence.Builder after = before.residence().toBuilder();
+        change.accept(after.getAdoptionBuilder());
+        batch.setResidence(before.id(), after.build());
+        return null;
+    }
+
+    private @Nullable Refusal advance(EntryBatch batch, Keyspace before, SwitchAttempt next) {
+        SwitchAttempt known = before.residence().getAdoption().getAttempt();
+        boolean continues = before.isSwitching() && known.getFence() == next.getFence();
+        boolean holds = continues && known.getStage() == SwitchAttempt.Stage.HOLDING;
+        boolean allowed =
+                switch (next.getStage()) {
+                    case REQUESTED ->
+                            !before.isSwitching()
+                                    && known.getFence() != next.getFence()
+                                    && !before.residence()
+                                            .getAdoption()
+                                            .getAbortedFencesList()
+                                            .contains(next.getFence());
+                    case HOLDING, ABORTED -> continues;
+                    case DONE ->
+                            holds
+                                    && !before.isIncomplete()
+                                    && before.revision() == next.getRevision();
+                    case NONE, UNRECOGNIZED -> false;
+                };
+        if (!allowed) {
+            return Refusal.STALE_STEP;
+        }
+        if (next.getStage() == SwitchAttempt.Stage.DONE) {
+            open(batch, before, next);
+            return null;
+        }
+        return edit(
+                batch,
+                before,
+                adoption -> {
+                    adoption.setAttempt(next);
+                    if (holds && next.getStage() == SwitchAttempt.Stage.ABORTED) {
+                        List<Long> fences = adoption.getAbortedFencesList();
+                        List<Long> kept =
+                                List.copyOf(
+                                        fences.subList(
+                                                Math.max(0, fences.size() + 1 - ABORTED_FENCES_MAX),
+                                                fences.size()));
+                        adoption.clearAbortedFences()
+                                .addAllAbortedFences(kept)
+                                .addAbortedFences(next.getFence());
+                    }
+                });
+    }
+
+    /// This is the commit point of a switch.
+    private void open(EntryBatch batch, Keyspace before, SwitchAttempt done) {
+        // The millisecond tells these leases from those that are granted before the next tick.
+        long fromMs = batch.leaseClock().deadlineMs(-1);
+        lessor.startImported(batch, before.id(), fromMs);
+        Residence.Builder after = before.residence().toBuilder().setState(Residence.State.SERVING);
+        after.getAdoptionBuilder().setAttempt(done.toBuilder().setLeasesFromMs(fromMs));
+        batch.setResidence(before.id(), after.build());
+    }
+
+    private @Nullable Refusal inheritTimes(
+            EntryBatch batch, int keyspace, AdoptionStep.LeaseTimes times) {
+        if (times.getGrantedCount() != times.getIdsCount()
+                || times.getRemainingCount() != times.getIdsCount()) {
+            return Refusal.BAD_IMPORT;
+        }
+        for (int i = 0; i < times.getIdsCount(); i++) {
+            lessor.inheritTimes(
+                    batch, keyspace, times.getIds(i), times.getGranted(i), times.getRemaining(i));
+        }
+        return null;
     }
 
     private @Nullable Refusal begin(EntryBatch batch, Keyspace before, Adoption adoption) {
@@ -81,7 +187,7 @@ final class AdoptionOperations {
                         batch,
                         before,
                         ImportStep.Arrive.newBuilder()
-                                .setSource("etcd " + adoption.getSource())
+                                .setSource(Keyspace.ADOPTED_SOURCE + adoption.getSource())
                                 .build());
         if (refusal == null) {
             Residence arriving = batch.keyspace(before.id()).residence();

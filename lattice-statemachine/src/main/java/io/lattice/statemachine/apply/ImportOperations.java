@@ -14,6 +14,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.lease.Lessor;
 import io.lattice.statemachine.mvcc.EntryBatch;
+import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.transfer.HistoryOrder;
 import io.lattice.statemachine.transfer.HistoryReplay;
 import io.lattice.statemachine.transfer.UserRecords;
@@ -213,22 +214,35 @@ final class ImportOperations {
             return false;
         }
         residence.setImports(residence.getImports() + 1);
+        // Only the copy of a running etcd has watchers. They get whole revisions directly.
+        boolean told =
+                before.isFollowing()
+                        && !before.isIncomplete()
+                        && !records.isEmpty()
+                        && records.getLast().hasBoundary();
+        if (before.isFollowing() && !told) {
+            batch.leaveUntold(KeyRange.all(before.id()));
+        }
         for (HistoryRecord record : records) {
-            store(batch, before.id(), record, residence);
+            store(batch, before.id(), record, residence, told);
             residence.setWhole(record.hasBoundary());
         }
         return true;
     }
 
     private void store(
-            EntryBatch batch, int keyspace, HistoryRecord record, Residence.Builder residence) {
+            EntryBatch batch,
+            int keyspace,
+            HistoryRecord record,
+            Residence.Builder residence,
+            boolean told) {
         switch (record.getKindCase()) {
             case CHANGE -> {
                 KeyChange change = record.getChange();
                 if (change.getLeaseTtl() > 0) {
                     lessor.importLease(batch, keyspace, change.getLease(), change.getLeaseTtl());
                 }
-                batch.importChange(keyspace, change);
+                batch.importChange(keyspace, change, told);
                 residence.setChangeRevision(change.getRevision()).setChangeSub(change.getSub());
             }
             case TIME -> batch.importTime(keyspace, record.getTime());
@@ -286,7 +300,7 @@ final class ImportOperations {
             batch.raiseRevision(keyspace, before.revision() + bump);
             batch.compact(keyspace, before.revision() + bump);
         }
-        lessor.startImported(batch, keyspace);
+        lessor.startImported(batch, keyspace, batch.leaseClock().deadlineMs(0));
         batch.setResidence(keyspace, known.toBuilder().setState(Residence.State.SERVING).build());
         return null;
     }

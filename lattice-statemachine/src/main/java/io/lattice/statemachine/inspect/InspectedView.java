@@ -53,7 +53,7 @@ public final class InspectedView {
     /// @param possiblyStale whether no leader has confirmed that the view is current
     public InspectedView(
             ReadView view, int keyspace, Caller caller, PageBudget budget, boolean possiblyStale) {
-        new QueryExecutor(view).requireInspectable(keyspace);
+        new QueryExecutor(view).requireServing(keyspace);
         this.view = view;
         this.state = view.keyspaces().get(keyspace);
         this.permissions = caller.permissions(state.auth());

@@ -4,6 +4,7 @@ import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.statemachine.auth.AuthState;
 import java.util.List;
 
@@ -28,6 +29,9 @@ public record Keyspace(
         long markedSecond,
         BackupMark backup,
         Residence residence) {
+
+    /// The beginning of the source in a residence that an adoption has made.
+    public static final String ADOPTED_SOURCE = "etcd ";
 
     public Keyspace {
         alarms = List.copyOf(alarms);
@@ -58,7 +62,23 @@ public record Keyspace(
 
     /// Returns whether the keyspace is arriving from a running etcd.
     public boolean isAdopting() {
-        return residence.hasAdoption();
+        return isArriving() && residence.hasAdoption();
+    }
+
+    /// Returns whether the keyspace's data has come to this group by an adoption, even if that is finished.
+    public boolean isAdopted() {
+        return residence.getSource().startsWith(ADOPTED_SOURCE);
+    }
+
+    /// Returns whether an attempt to serve instead of the followed etcd has begun, and has not ended.
+    public boolean isSwitching() {
+        SwitchAttempt.Stage stage = residence.getAdoption().getAttempt().getStage();
+        return stage == SwitchAttempt.Stage.REQUESTED || stage == SwitchAttempt.Stage.HOLDING;
+    }
+
+    /// Returns whether the keyspace serves instead of the etcd that it has followed, and still knows that etcd.
+    public boolean hasSwitched() {
+        return residence.getAdoption().getAttempt().getStage() == SwitchAttempt.Stage.DONE;
     }
 
     /// Returns whether such a keyspace has completed its first copy. From then on, it is inspected and backed up.
@@ -74,6 +94,13 @@ public record Keyspace(
     /// Returns whether an import has stored only a part of the keyspace's newest revision or of its first copy.
     public boolean isIncomplete() {
         return isArriving() && !residence.getWhole();
+    }
+
+    /// Returns the newest revision of which the keyspace has all changes.
+    public long completeRevision() {
+        boolean partial =
+                isFollowing() && isIncomplete() && residence.getChangeSub() != Integer.MAX_VALUE;
+        return partial ? revision - 1 : revision;
     }
 
     /// Returns whether the keyspace belongs to this group. It may still be frozen or arriving.

@@ -183,11 +183,37 @@ public final class Lessor {
         }
     }
 
-    /// Starts the TTL of all imported leases of a keyspace.
-    public void startImported(EntryBatch batch, int keyspace) {
+    /// Starts the TTL of all imported leases of a keyspace at a time of the lease clock.
+    public void startImported(EntryBatch batch, int keyspace, long fromMs) {
         for (Lease lease : of(keyspace)) {
-            replace(batch, lease.id(), lease.ttlSeconds(), deadlineMs(batch, lease.ttlSeconds()));
+            replace(
+                    batch,
+                    lease.id(),
+                    lease.ttlSeconds(),
+                    fromMs + TimeUnit.SECONDS.toMillis(lease.ttlSeconds()));
         }
+    }
+
+    /// Gives a lease the times that it has in the former etcd, unless it was granted or renewed since the switch.
+    ///
+    /// @param leftSeconds the remaining time, rounded down
+    public void inheritTimes(
+            EntryBatch batch, int keyspace, long id, long ttlSeconds, long leftSeconds) {
+        Lease lease = leases.get(new LeaseId(keyspace, id));
+        if (lease == null || !isInherited(batch.keyspace(keyspace), lease)) {
+            return;
+        }
+        long deadlineMs = deadlineMs(batch, leftSeconds + 1) + MOVE_GRACE_MS;
+        if (deadlineMs < lease.deadlineMs() || ttlSeconds != lease.ttlSeconds()) {
+            replace(batch, lease.id(), ttlSeconds, deadlineMs);
+        }
+    }
+
+    /// Returns whether a lease still has the deadline that the switch from an etcd has given it.
+    private static boolean isInherited(Keyspace keyspace, Lease lease) {
+        return keyspace.hasSwitched()
+                && lease.deadlineMs() - TimeUnit.SECONDS.toMillis(lease.ttlSeconds())
+                        == keyspace.residence().getAdoption().getAttempt().getLeasesFromMs();
     }
 
     /// Sets a lease of a keyspace that is moving in, with the time that it has left in the source.
@@ -261,6 +287,10 @@ public final class Lessor {
             return 0;
         }
         lease.extendTo(deadlineMs(batch, lease.ttlSeconds()));
+        if (isInherited(batch.keyspace(keyspace), lease)) {
+            // Otherwise the lease would still look as if nobody had renewed it.
+            lease.extendTo(lease.deadlineMs() + 1);
+        }
         store(batch, lease);
         return lease.ttlSeconds();
     }

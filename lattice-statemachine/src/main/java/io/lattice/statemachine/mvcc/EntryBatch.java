@@ -130,7 +130,8 @@ public final class EntryBatch {
         return untold;
     }
 
-    void leaveUntold(KeyRange range) {
+    /// Makes the watchers of a range read this batch's changes from the history.
+    public void leaveUntold(KeyRange range) {
         if (changes != null) {
             untold.add(range);
         }
@@ -198,13 +199,18 @@ public final class EntryBatch {
         committed(marked(keyspace(keyspace), mark.getRevision(), mark.getSecond()));
     }
 
-    /// Stores an imported change, which must come after all changes of the keyspace. Watchers are
-    /// not notified.
-    public void importChange(int keyspace, KeyChange change) {
+    /// Stores an imported change, which must come after all changes of the keyspace.
+    ///
+    /// @param told whether watchers get the change directly; the batch must then have all of its revision
+    public void importChange(int keyspace, KeyChange change, boolean told) {
         PendingKey pending = overlay.touch(KeyCodec.current(keyspace, change.getKey()));
         byte[] record = PortableChanges.record(change);
         Events.write(
                 buffer, PortableChanges.revision(change), pending.key(), pending.live(), record);
+        if (told) {
+            note(change.getRevision(), pending.key(), record, pending.live());
+            committed(keyspace(keyspace).atRevision(change.getRevision()));
+        }
         pending.change(change.getDeleted() ? null : record, change.getRevision());
         if (change.getLease() != 0) {
             links.attached(change.getLease(), pending.key());

@@ -225,7 +225,7 @@ public final class QueryExecutor {
     ///
     /// @throws ReadStoppedException once `stopped` returns true
     public HashKVResponse hashKv(int keyspace, long revision, BooleanSupplier stopped) {
-        requireInspectable(keyspace);
+        requireServing(keyspace);
         requireReadable(view.keyspace(keyspace), revision);
         return KeyspaceHash.compute(view, keyspace, revision, headers, stopped);
     }
@@ -256,11 +256,7 @@ public final class QueryExecutor {
     }
 
     private void requirePermitted(int keyspace, RangeRequest request) {
-        if (request.getSerializable()) {
-            requireInspectable(keyspace);
-        } else {
-            requireServing(keyspace);
-        }
+        requireServing(keyspace);
         AuthState auth = view.auth(keyspace);
         if (auth.enabled()) {
             require(caller.permissions(auth).read(request.getKey(), request.getRangeEnd()));
@@ -276,28 +272,18 @@ public final class QueryExecutor {
         }
     }
 
-    /// Checks that a keyspace belongs to this group, and is not being imported.
+    /// Checks that a keyspace belongs to this group, and is not being imported. The copy of a running etcd passes
+    /// while it holds a state that etcd has had.
     ///
     /// @throws RefusalException otherwise
-    private void requireServing(int keyspace) {
+    public void requireServing(int keyspace) {
         Keyspace state = view.keyspaces().get(keyspace);
         if (!state.isResident()) {
             throw new RefusalException(Refusal.FENCED);
         }
-        if (state.isArriving()) {
-            throw new RefusalException(state.isAdopting() ? Refusal.ADOPTING : Refusal.ARRIVING);
-        }
-    }
-
-    /// Checks that a keyspace is serving, or holds a state that a followed etcd has had. That state may be stale.
-    ///
-    /// @throws RefusalException otherwise
-    public void requireInspectable(int keyspace) {
-        Keyspace state = view.keyspaces().get(keyspace);
-        if (!state.isAdopting()) {
-            requireServing(keyspace);
-        } else if (state.isIncomplete()) {
-            throw new RefusalException(Refusal.COPY_INCOMPLETE);
+        if (state.isAdopting() ? state.isIncomplete() : state.isArriving()) {
+            throw new RefusalException(
+                    state.isAdopting() ? Refusal.COPY_INCOMPLETE : Refusal.ARRIVING);
         }
     }
 

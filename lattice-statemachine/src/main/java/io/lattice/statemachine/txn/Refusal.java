@@ -46,10 +46,14 @@ public enum Refusal {
     ARRIVING(
             Code.UNAVAILABLE,
             "lattice: the tenant is being restored or is a standby: it serves no clients yet"),
-    /// The tenant is a copy of a running etcd.
+    /// The tenant is a copy of a running etcd, and the call is not one that it relays.
     ADOPTING(
             Code.FAILED_PRECONDITION,
-            "lattice: the tenant is a copy of a running etcd, which its clients must use; see `lattice adopt status`"),
+            "lattice: the tenant is a copy of a running etcd, and cannot serve this call; see `lattice adopt status`"),
+    /// A call was held for too long, or the copy follows etcd no more. The request has left no trace.
+    NOT_RELAYED(
+            Code.UNAVAILABLE,
+            "lattice: the tenant cannot relay calls to its etcd at present; see `lattice adopt status`"),
     /// The copy of a running etcd is not at a state that etcd has had.
     COPY_INCOMPLETE(
             Code.UNAVAILABLE,

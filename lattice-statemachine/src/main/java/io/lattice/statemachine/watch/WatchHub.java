@@ -155,7 +155,7 @@ public final class WatchHub {
             KeyRange range, StoreMetadata before, long index, List<Subscriber> woken) {
         Feed feed = feeds.get(KeyCodec.keyspaceOf(range.lower()));
         if (feed != null) {
-            long last = before.keyspace(feed.keyspace).revision();
+            long last = before.keyspace(feed.keyspace).completeRevision();
             feed.recent.beginGap(index, last);
             feed.index.overlapping(
                     range, interest -> interest.subscriber().fallBehind(last + 1, woken));
@@ -165,7 +165,7 @@ public final class WatchHub {
     private void forgetRecent(KeyRange range, StoreMetadata after) {
         Feed feed = feeds.get(KeyCodec.keyspaceOf(range.lower()));
         if (feed != null) {
-            feed.recent.restart(after.keyspace(feed.keyspace).revision() + 1);
+            feed.recent.restart(after.keyspace(feed.keyspace).completeRevision() + 1);
         }
     }
 
@@ -173,8 +173,8 @@ public final class WatchHub {
     /// history.
     private void skip(StoreMetadata before, StoreMetadata after, List<Subscriber> woken) {
         for (Feed feed : feeds.values()) {
-            long last = before.keyspace(feed.keyspace).revision();
-            long now = after.keyspace(feed.keyspace).revision();
+            long last = before.keyspace(feed.keyspace).completeRevision();
+            long now = after.keyspace(feed.keyspace).completeRevision();
             if (now != last) {
                 feed.recent.beginGap(after.index(), last);
                 feed.recent.restart(now + 1);
@@ -193,8 +193,8 @@ public final class WatchHub {
             entries.clear();
             if (before != null) {
                 for (Feed feed : feeds.values()) {
-                    long last = before.keyspace(feed.keyspace).revision();
-                    feed.recent.restart(opened.keyspace(feed.keyspace).revision() + 1);
+                    long last = before.keyspace(feed.keyspace).completeRevision();
+                    feed.recent.restart(opened.keyspace(feed.keyspace).completeRevision() + 1);
                     feed.subscribers.forEach(subscriber -> subscriber.fallBehind(last + 1, woken));
                 }
             }
@@ -239,7 +239,9 @@ public final class WatchHub {
     /// Returns a keyspace's revision counters as last published. The caller holds the lock.
     Keyspace keyspaceState(int keyspace) {
         StoreMetadata current = state;
-        return current == null ? Keyspace.empty(keyspace) : current.keyspace(keyspace);
+        Keyspace found = current == null ? Keyspace.empty(keyspace) : current.keyspace(keyspace);
+        // A watcher gets a revision whole or not at all.
+        return found.isIncomplete() ? found.atRevision(found.completeRevision()) : found;
     }
 
     /// Counts the watchers of all streams. The result may miss changes that are being made.

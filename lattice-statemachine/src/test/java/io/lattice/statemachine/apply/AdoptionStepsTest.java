@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.LeaseTtl;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.query.KeyspaceHash;
@@ -159,6 +162,102 @@ class AdoptionStepsTest {
         assertThat(driver.store().leaseCount(KEYSPACE)).isZero();
         try (StoreDriver replica = driver.replica(root.resolve("replica"))) {
             assertThat(StoredBytes.of(replica.store())).isEqualTo(StoredBytes.of(driver.store()));
+        }
+    }
+
+    private Outcome advance(long fence, SwitchAttempt.Stage stage, long revision) {
+        return apply(
+                step().setAttempt(
+                                SwitchAttempt.newBuilder()
+                                        .setFence(fence)
+                                        .setStage(stage)
+                                        .setRevision(revision)));
+    }
+
+    private void switchOver() {
+        advance(5, SwitchAttempt.Stage.REQUESTED, 0);
+        advance(5, SwitchAttempt.Stage.HOLDING, 0);
+        advance(5, SwitchAttempt.Stage.DONE, 4);
+        assertThat(state()).matches(Keyspace::isServing).matches(Keyspace::hasSwitched);
+    }
+
+    @Test
+    void onlyTheHoldingAttemptCommitsAndOnlyAtEtcdsLastRevision() {
+        advance(5, SwitchAttempt.Stage.REQUESTED, 0);
+        assertThat(advance(5, SwitchAttempt.Stage.DONE, 4)).isEqualTo(STALE);
+        advance(5, SwitchAttempt.Stage.HOLDING, 0);
+
+        assertThat(
+                        List.of(
+                                advance(6, SwitchAttempt.Stage.REQUESTED, 0),
+                                advance(6, SwitchAttempt.Stage.DONE, 4),
+                                advance(5, SwitchAttempt.Stage.DONE, 5),
+                                apply(step().setCancel(DISCARD))))
+                .containsOnly(STALE);
+        assertThat(state()).matches(Keyspace::isSwitching);
+    }
+
+    @Test
+    void anAbortedAttemptNeverCommitsAndItsFenceIsRemembered() {
+        for (long fence = 1; fence <= 10; fence++) {
+            advance(fence, SwitchAttempt.Stage.REQUESTED, 0);
+            advance(fence, SwitchAttempt.Stage.HOLDING, 0);
+            advance(fence, SwitchAttempt.Stage.ABORTED, 0);
+        }
+
+        assertThat(
+                        List.of(
+                                advance(10, SwitchAttempt.Stage.DONE, 4),
+                                advance(9, SwitchAttempt.Stage.REQUESTED, 0)))
+                .containsOnly(STALE);
+        assertThat(state().residence().getAdoption().getAbortedFencesList())
+                .containsExactly(3L, 4L, 5L, 6L, 7L, 8L, 9L, 10L);
+    }
+
+    @Test
+    void aSwitchedTenantIsNeitherCancelledNorAbortedNorAppendedTo() throws IOException {
+        switchOver();
+        driver.crash();
+
+        assertThat(
+                        List.of(
+                                apply(step().setCancel(DISCARD)),
+                                advance(5, SwitchAttempt.Stage.ABORTED, 0),
+                                apply(append(change(5)))))
+                .containsOnly(STALE);
+        apply(step().setFinish(AdoptionStep.Finish.getDefaultInstance()));
+        assertThat(state().residence().hasAdoption()).isFalse();
+        assertThat(state().revision()).isEqualTo(4);
+    }
+
+    @Test
+    void onlyALeaseThatWasNotRenewedSinceTheSwitchGetsEtcdsRemainingTime() {
+        for (long id = 2; id <= 3; id++) {
+            apply(
+                    append(
+                            HistoryRecord.newBuilder()
+                                    .setLease(LeaseTtl.newBuilder().setId(id).setTtl(900))
+                                    .build(),
+                            HistoryExport.boundary(4, -1)));
+        }
+        switchOver();
+        driver.apply(
+                Command.newBuilder()
+                        .setKeyspace(KEYSPACE)
+                        .setLeaseRenew(LeaseRenew.newBuilder().addIds(3))
+                        .build());
+
+        apply(
+                step().setLeaseTimes(
+                                AdoptionStep.LeaseTimes.newBuilder()
+                                        .addAllIds(List.of(2L, 3L))
+                                        .addAllGranted(List.of(900L, 900L))
+                                        .addAllRemaining(List.of(100L, 100L))));
+
+        try (ReadView view = driver.store().view()) {
+            LeaseReader leases = new LeaseReader(view, KEYSPACE);
+            assertThat(leases.find(2)).isEqualTo(new LeaseReader.Status(900, 103));
+            assertThat(leases.find(3)).isEqualTo(new LeaseReader.Status(900, 900));
         }
     }
 

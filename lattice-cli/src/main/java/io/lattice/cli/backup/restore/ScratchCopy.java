@@ -21,9 +21,6 @@ import java.util.Map;
 /// that its compaction frees is gone, so two copies of one point hold the same records.
 public final class ScratchCopy implements Closeable {
 
-    /// etcd 3.7 stores the same buckets as 3.6, which refuses a file of a later version.
-    private static final String STORAGE_VERSION = "3.6.0";
-
     private final Scratch scratch;
     private final StateStore store;
     private final ReadView view;
@@ -85,7 +82,11 @@ public final class ScratchCopy implements Closeable {
                     new BufferedOutputStream(Files.newOutputStream(unfinished), 1 << 20)) {
                 // The history is traversed twice.
                 progress.begin("writing " + file.getFileName(), 2 * changes());
-                new KeyspaceSnapshot(view, keyspace, STORAGE_VERSION, () -> progress.advance(1))
+                new KeyspaceSnapshot(
+                                view,
+                                keyspace,
+                                KeyspaceSnapshot.PORTABLE_VERSION,
+                                () -> progress.advance(1))
                         .carrying(carried)
                         .writeFile(out);
             }

@@ -1,0 +1,40 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.admin.FinishAdoptionRequest;
+import java.io.IOException;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// Implements `lattice adopt finish`.
+@Command(
+        name = "finish",
+        sortOptions = false,
+        description = {
+            "After a switch, make sure that etcd is unchanged and fenced, and forget it.",
+            "You can then stop etcd, and remove its section from the configuration."
+        })
+final class AdoptFinishCommand extends AdminCommand {
+    @Mixin private AdoptingTenant tenant = new AdoptingTenant();
+
+    @Option(names = "--force", description = "Forget etcd without checking or fencing it.")
+    private boolean force;
+
+    AdoptFinishCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        FinishAdoptionRequest request =
+                FinishAdoptionRequest.newBuilder().setTenant(tenant.name()).setForce(force).build();
+        AdoptionStatus status;
+        do {
+            status = cluster.admin(admin -> admin.finishAdoption(request));
+        } while (waitsFor(status.getWaitingFor()));
+        say(status, "tenant %s has nothing more to do with an etcd".formatted(status.getTenant()));
+    }
+}

@@ -1,0 +1,74 @@
+package io.lattice.cli.tenants;
+
+import io.lattice.cli.client.EtcdClient;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.admin.SwitchAdoptionRequest;
+import io.lattice.proto.store.SwitchAttempt;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// Implements `lattice adopt switch`.
+@Command(
+        name = "switch",
+        sortOptions = false,
+        description = {
+            "Let the tenant serve instead of the etcd that it follows, and fence that etcd.",
+            "All clients must already use Lattice's endpoints. Their writes pause briefly.",
+            "If the switch fails, etcd serves as before."
+        })
+final class AdoptSwitchCommand extends AdminCommand {
+    @Mixin private AdoptingTenant tenant = new AdoptingTenant();
+
+    @Option(
+            names = "--force",
+            description = "Switch even if clients bypass Lattice, or that is unknown.")
+    private boolean force;
+
+    AdoptSwitchCommand(Map<String, String> environment) {
+        super(environment);
+    }
+
+    @Override
+    void run(EtcdClient cluster) throws IOException, InterruptedException {
+        SwitchAdoptionRequest request =
+                SwitchAdoptionRequest.newBuilder()
+                        .setTenant(tenant.name())
+                        .setFence(new SecureRandom().nextLong(1, Long.MAX_VALUE))
+                        .setForce(force)
+                        .build();
+        AdoptionStatus status = cluster.admin(admin -> admin.switchAdoption(request));
+        while (status.getState() == AdoptionStatus.State.SWITCHING) {
+            Thread.sleep(POLL_PAUSE);
+            status = describe(cluster, status);
+        }
+
+        SwitchAttempt attempt = status.getAdoption().getAttempt();
+        if (status.getState() != AdoptionStatus.State.SWITCHED) {
+            throw new IOException(
+                    "the switch was aborted, and etcd still has the data: "
+                            + (attempt.getFailure().isEmpty()
+                                    ? status.getProblem()
+                                    : attempt.getFailure()));
+        }
+        say(
+                status,
+                "tenant %1$s serves from revision %2$d on, and etcd is fenced; run `lattice adopt finish --tenant %1$s` before you stop etcd"
+                        .formatted(status.getTenant(), attempt.getRevision()));
+    }
+
+    private AdoptionStatus describe(EtcdClient cluster, AdoptionStatus last)
+            throws IOException, InterruptedException {
+        try {
+            return tenant.describe(cluster);
+        } catch (IOException e) {
+            throw new IOException(
+                    "the result of the switch is unknown; `lattice adopt status --tenant %s` shows it once the cluster responds: %s"
+                            .formatted(last.getTenant(), e.getMessage()),
+                    e);
+        }
+    }
+}

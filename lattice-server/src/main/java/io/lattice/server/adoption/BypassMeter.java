@@ -1,0 +1,177 @@
+package io.lattice.server.adoption;
+
+import com.google.common.base.Throwables;
+import com.google.common.collect.Maps;
+import io.grpc.StatusRuntimeException;
+import io.lattice.proto.store.DirectClients;
+import io.lattice.proto.store.SwitchAttempt;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Finds the clients that call etcd without the relay, from the metrics of all its members. After a switch, such a
+/// client would read old data, and renew a lock that Lattice gives to another. One thread runs it, and any thread may
+/// call [#hasCheckedFor].
+final class BypassMeter implements Runnable {
+    private static final Logger LOG = LoggerFactory.getLogger(BypassMeter.class);
+
+    private static final Duration PAUSE = Duration.ofSeconds(5);
+    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(3);
+    private static final int PAGE_BYTES_MAX = 8 << 20;
+
+    /// A relayed keepalive is a short stream. Only streams that outlast this many pages count.
+    private static final int PAGES_MAX = 4;
+
+    private final SourceCluster source;
+    private final SourceMember followed;
+    private final AdoptionReporter reporter;
+    private final Semaphore due = new Semaphore(0);
+    private final AtomicLong askedFence = new AtomicLong();
+    private volatile long checkedFence;
+
+    /// The calls so far by member, or empty if the last check has failed.
+    private Map<String, Long> calls = Map.of();
+
+    /// Creates the meter.
+    ///
+    /// @param followed the member on which the adoption has its own watch
+    BypassMeter(SourceCluster source, SourceMember followed, AdoptionReporter reporter) {
+        this.source = source;
+        this.followed = followed;
+        this.reporter = reporter;
+    }
+
+    /// Returns whether a check that began after an attempt's request was reported. Otherwise it asks for one.
+    boolean hasCheckedFor(SwitchAttempt attempt) {
+        if (askedFence.getAndSet(attempt.getFence()) != attempt.getFence()) {
+            due.release();
+        }
+        return checkedFence == attempt.getFence();
+    }
+
+    @Override
+    public void run() {
+        HttpClient http = source.openHttp();
+        try {
+            while (true) {
+                long fence = askedFence.get();
+                DirectClients found = check(http);
+                reporter.update(report -> report.setDirect(found));
+                checkedFence = fence;
+                var _ = due.tryAcquire(PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            LOG.debug("the session has ended", e);
+        } finally {
+            http.shutdownNow();
+        }
+    }
+
+    private DirectClients check(HttpClient http) throws InterruptedException {
+        long now = Instant.now().getEpochSecond();
+        DirectClients.Builder found =
+                DirectClients.newBuilder().setCheckedSecond(now).setQuietSecond(now);
+        Map<String, Long> before = calls;
+        try {
+            for (EtcdCounters member : readAll(http)) {
+                long known = before.getOrDefault(member.member(), member.calls());
+                // A member that has restarted counts from 0.
+                found.setCalls(
+                                found.getCalls()
+                                        + member.calls()
+                                        - (member.calls() < known ? 0 : known))
+                        .setStreams(found.getStreams() + member.streams());
+            }
+        } catch (IOException | StatusRuntimeException e) {
+            calls = Map.of();
+            return found.setFailure(SourceException.describe(e)).build();
+        }
+        if (found.getCalls() == 0
+                && found.getStreams() == 0
+                && before.keySet().equals(calls.keySet())) {
+            found.setQuietSecond(reporter.latest().getDirect().getQuietSecond());
+        }
+        return found.build();
+    }
+
+    /// Returns the counters of all members, and remembers their calls.
+    private Collection<EtcdCounters> readAll(HttpClient http)
+            throws IOException, InterruptedException {
+        Map<String, EtcdCounters> all = new HashMap<>();
+        for (SourceMember member : source.members()) {
+            EtcdCounters counters = read(http, member);
+            all.merge(
+                    counters.member(),
+                    counters,
+                    (one, other) -> one.streams() < other.streams() ? one : other);
+        }
+        int count = followed.memberCount();
+        if (all.size() < count) {
+            throw new SourceException(
+                    "found endpoints for %d members of etcd; allowed all %d"
+                            .formatted(all.size(), count));
+        }
+        calls = Map.copyOf(Maps.transformValues(all, EtcdCounters::calls));
+        return all.values();
+    }
+
+    private EtcdCounters read(HttpClient http, SourceMember member)
+            throws IOException, InterruptedException {
+        long own = member.equals(followed) ? 1 : 0;
+        long streams = Long.MAX_VALUE;
+        for (int pages = 1; ; pages++) {
+            EtcdCounters counters = EtcdCounters.parse(page(http, member), source.label());
+            streams = Math.clamp(counters.streams() - own, 0, streams);
+            // A client that makes calls is found anyway, so etcd is spared further pages.
+            boolean called =
+                    counters.calls() > calls.getOrDefault(counters.member(), Long.MAX_VALUE);
+            if (streams == 0 || called || pages == PAGES_MAX) {
+                return new EtcdCounters(counters.member(), counters.calls(), streams);
+            }
+        }
+    }
+
+    private static String page(HttpClient http, SourceMember member)
+            throws IOException, InterruptedException {
+        URI url = URI.create(member.endpoint()).resolve("/metrics");
+        Future<HttpResponse<String>> sent =
+                http.sendAsync(
+                        HttpRequest.newBuilder(url).build(),
+                        HttpResponse.BodyHandlers.limiting(
+                                HttpResponse.BodyHandlers.ofString(), PAGE_BYTES_MAX));
+        try {
+            HttpResponse<String> response = sent.get(PAGE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+            if (response.statusCode() != 200) {
+                throw new SourceException(
+                        "%s: found the status %d; allowed 200"
+                                .formatted(url, response.statusCode()));
+            }
+            return response.body();
+        } catch (TimeoutException e) {
+            throw new IOException(url + ": no response in time", e);
+        } catch (ExecutionException e) {
+            String reason =
+                    Objects.requireNonNullElse(
+                            Throwables.getRootCause(e).getMessage(), "no connection");
+            throw new IOException(url + ": " + reason, e);
+        } finally {
+            sent.cancel(true);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.lattice.server.adoption;
+
+import com.google.common.primitives.Doubles;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// What the metrics of one member of etcd say about its clients.
+///
+/// @param member the member's ID
+/// @param calls all gRPC calls so far, except those with the adoption's own label
+/// @param streams the calls of all clients that are open and may last
+record EtcdCounters(String member, long calls, long streams) {
+    private static final Pattern SAMPLE = Pattern.compile("(\\w+)\\{(.*)} (\\S+)");
+    private static final Pattern LASTING =
+            Pattern.compile("grpc_method=\"(Watch|LeaseKeepAlive|Lock|Campaign|Observe)\"");
+
+    /// Reads a member's page `/metrics`.
+    ///
+    /// @param label the value of `client_api_version` in the adoption's own calls
+    static EtcdCounters parse(String page, String label) throws SourceException {
+        String member = "";
+        boolean counted = false;
+        long calls = 0;
+        long streams = 0;
+        for (String line : page.lines().toList()) {
+            Matcher sample = SAMPLE.matcher(line);
+            Double value = sample.matches() ? Doubles.tryParse(sample.group(3)) : null;
+            if (value == null) {
+                continue;
+            }
+            String labels = sample.group(2);
+            switch (sample.group(1)) {
+                case "etcd_server_id" -> member = labels;
+                case "etcd_server_client_requests_total" -> {
+                    if (!labels.contains("client_api_version=\"" + label + "\"")) {
+                        calls += value.longValue();
+                    }
+                }
+                case "grpc_server_started_total" -> {
+                    counted = true;
+                    streams += LASTING.matcher(labels).find() ? value.longValue() : 0;
+                }
+                case "grpc_server_handled_total" ->
+                        streams -= LASTING.matcher(labels).find() ? value.longValue() : 0;
+                default -> {}
+            }
+        }
+        if (member.isEmpty() || !counted) {
+            throw new SourceException(
+                    "found a page without etcd's counters of calls; allowed etcd's /metrics");
+        }
+        return new EtcdCounters(member, calls, streams);
+    }
+}

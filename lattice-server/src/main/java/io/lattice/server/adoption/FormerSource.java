@@ -1,0 +1,83 @@
+package io.lattice.server.adoption;
+
+import com.google.common.collect.Lists;
+import io.lattice.proto.command.AdoptionStep;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.HashComparison;
+import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.query.KeyspaceHash;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/// A leader's work between a switch and `lattice adopt finish`. It first does what would have prolonged the pause: it
+/// gives the leases their remaining times, and compares the hashes. It then checks that etcd stays fenced. One thread runs it.
+record FormerSource(AdoptedTenant tenant, SourceMember member, AdoptionReporter reporter) {
+    private static final Duration CHECK_PAUSE = Duration.ofSeconds(5);
+    private static final int LEASES_PER_STEP = 1_024;
+
+    /// Runs until something fails.
+    void run() throws IOException, InterruptedException {
+        SwitchAttempt done = tenant.adoption().getAttempt();
+        while (true) {
+            SourceFence.requireUnchanged(member, done);
+            if (!reporter.latest().getSettled()) {
+                settle(done.getRevision());
+            }
+            if (!SourceCluster.alarms(member.status()).contains(AlarmType.CORRUPT.name())) {
+                throw new SourceException(
+                        "etcd is no longer fenced; `lattice adopt finish` fences it again");
+            }
+            reporter.update(AdoptionReport.Builder::clearFailure);
+            Thread.sleep(CHECK_PAUSE);
+        }
+    }
+
+    private void settle(long revision) throws InterruptedException {
+        StateStore store = tenant.group().store();
+        // The view comes first, because a client's compaction would make the hashes incomparable.
+        try (ReadView view = store.view()) {
+            for (List<Long> ids :
+                    Lists.partition(
+                            new LeaseReader(view, tenant.keyspace()).ids(), LEASES_PER_STEP)) {
+                inheritTimes(ids);
+            }
+            HashKVResponse theirs = member.hash(0);
+            if (view.compactRevision(tenant.keyspace()) <= theirs.getCompactRevision()) {
+                int own =
+                        KeyspaceHash.of(
+                                view,
+                                tenant.keyspace(),
+                                revision,
+                                theirs.getCompactRevision(),
+                                tenant.stopsReading(store));
+                reporter.noteComparison(
+                        HashComparison.newBuilder()
+                                .setRevision(revision)
+                                .setOwnHash(own)
+                                .setSourceHash(theirs.getHash()),
+                        member,
+                        Duration.ZERO);
+            }
+        }
+        reporter.update(report -> report.setSettled(true));
+    }
+
+    private void inheritTimes(List<Long> ids) throws InterruptedException {
+        AdoptionStep.LeaseTimes.Builder times = AdoptionStep.LeaseTimes.newBuilder();
+        LeaseFollower.askAll(member, ids)
+                .forEach((id, lease) -> {
+                    if (lease.getGrantedTTL() > 0) {
+                        times.addIds(id)
+                                .addGranted(lease.getGrantedTTL())
+                                .addRemaining(Math.max(0, lease.getTTL()));
+                    }
+                });
+        var _ = tenant.apply(AdoptionStep.newBuilder().setLeaseTimes(times));
+    }
+}

@@ -1,0 +1,263 @@
+package io.lattice.server.adoption;
+
+import com.google.protobuf.Message;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.lattice.proto.etcdserverpb.ResponseHeader;
+import io.lattice.proto.store.Adoption;
+import io.lattice.proto.store.AdoptionReport;
+import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// One client's call to a tenant that follows an etcd. One virtual thread makes it, so its methods block. They throw
+/// a [RefusalException] or a [StatusRuntimeException] for the client.
+///
+/// A write is acknowledged only once the copy has it, so it is in Lattice's own log whatever becomes of etcd's fence.
+final class RelayedCall {
+    private static final Logger LOG = LoggerFactory.getLogger(RelayedCall.class);
+
+    /// How long a read or a keepalive waits for one member before it tries the next.
+    private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(2);
+
+    /// How long a compaction waits for the copy, which holds compactions back while the hashes are compared.
+    private static final Duration COMPACTED_WAIT = Duration.ofSeconds(2);
+
+    /// A physical compaction responds only when it has finished.
+    private static final Duration PHYSICAL_TIMEOUT = Duration.ofMinutes(10);
+
+    /// The codes that say that a member has failed, and not that etcd has refused the request.
+    private static final Set<Status.Code> FAILURES =
+            Set.of(
+                    Status.Code.UNAVAILABLE,
+                    Status.Code.DEADLINE_EXCEEDED,
+                    Status.Code.CANCELLED,
+                    Status.Code.INTERNAL);
+
+    private final GroupHandle group;
+    private final int keyspace;
+    private final Function<Adoption, SourceLink> links;
+    private final Deadline deadline;
+
+    /// Creates the call.
+    ///
+    /// @param links returns the link of an adoption, or refuses one that this cluster has not begun
+    RelayedCall(
+            GroupHandle group,
+            int keyspace,
+            Function<Adoption, SourceLink> links,
+            Deadline deadline) {
+        this.group = group;
+        this.keyspace = keyspace;
+        this.links = links;
+        this.deadline = deadline;
+    }
+
+    private Keyspace state() {
+        return group.keyspace(keyspace);
+    }
+
+    private SourceLink link(Keyspace state) {
+        Adoption adoption = state.residence().getAdoption();
+        if (!state.isFollowing() || adoption.getReport().getStopped()) {
+            throw new RefusalException(Refusal.ADOPTING);
+        }
+        return links.apply(adoption);
+    }
+
+    /// Waits until the copy has every revision that etcd has now. The caller has passed a read index, which covers the
+    /// writes after a switch.
+    void awaitCurrent() throws InterruptedException {
+        while (state().isAdopting()) {
+            Keyspace before = state();
+            SourceLink link = link(before);
+            SourceMember member = link.member(deadline);
+            long revision;
+            try {
+                revision = member.header(MEMBER_TIMEOUT).getRevision();
+            } catch (StatusRuntimeException e) {
+                LOG.debug("a read tries another member of etcd", e);
+                link.noteFailure(member);
+                continue;
+            }
+            if (revision < before.completeRevision()) {
+                // etcd was restored, and the leader is about to notice.
+                throw new RefusalException(Refusal.NOT_RELAYED);
+            }
+            awaitState(
+                    state ->
+                            !state.isAdopting()
+                                    || (!state.isIncomplete() && state.revision() >= revision),
+                    deadline);
+            return;
+        }
+    }
+
+    private void awaitState(Predicate<Keyspace> condition, Deadline until)
+            throws InterruptedException {
+        if (!holdsBy(condition, until)) {
+            throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
+        }
+    }
+
+    private boolean holdsBy(Predicate<Keyspace> condition, Deadline until)
+            throws InterruptedException {
+        return group.readIndex()
+                .awaitState(
+                        () -> condition.test(state()),
+                        System.nanoTime() + until.timeRemaining(TimeUnit.NANOSECONDS));
+    }
+
+    /// Makes sure that etcd still decides, because this node may have missed a switch.
+    private Keyspace admit() throws InterruptedException {
+        Blocking.catchUp(group, deadline);
+        Keyspace state = state();
+        Adoption adoption = state.residence().getAdoption();
+        AdoptionReport report = adoption.getReport();
+        // While following fails, etcd would execute a write that cannot be acknowledged.
+        boolean held =
+                adoption.getAttempt().getStage() == SwitchAttempt.Stage.HOLDING
+                        || report.getUsersOutdated()
+                        || !report.getFailure().isEmpty();
+        if (!state.isAdopting() || (held && !report.getStopped())) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        return state;
+    }
+
+    /// Has etcd execute a write, and returns its response once the copy has that revision.
+    Message write(Command command) throws InterruptedException {
+        if (command.hasCompact()) {
+            // Following would end for good if etcd compacted changes that the copy lacks.
+            awaitCurrent();
+        }
+        Keyspace admitted = admit();
+        SourceLink link = link(admitted);
+        RelayedWrite<?, ?> write = RelayedWrite.of(command);
+        try (ReadView view = group.store().view()) {
+            write.authorize(command, view);
+        }
+        boolean physical = command.getCompact().getPhysical();
+        Message response =
+                send(link, write, physical ? Blocking.deadline(PHYSICAL_TIMEOUT) : deadline);
+        if (command.hasCompact()) {
+            long compacted = command.getCompact().getRevision();
+            var _ =
+                    holdsBy(
+                            state -> !state.isAdopting() || state.compactRevision() >= compacted,
+                            Blocking.deadline(COMPACTED_WAIT));
+        } else {
+            awaitCopied(
+                    admitted.residence().getAdoption().getId(),
+                    header(response).getRevision(),
+                    admitted.completeRevision());
+        }
+        return response;
+    }
+
+    private void awaitCopied(long adoption, long revision, long before)
+            throws InterruptedException {
+        awaitState(state -> !state.isFollowing() || state.completeRevision() >= revision, deadline);
+        Keyspace state = state();
+        Adoption known = state.residence().getAdoption();
+        long copied =
+                state.hasSwitched() ? known.getAttempt().getRevision() : state.completeRevision();
+        // Otherwise the copy was cancelled, etcd was restored, or somebody has lifted the fence.
+        if (known.getId() != adoption
+                || known.getCancelled()
+                || revision < before
+                || revision > copied) {
+            throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
+        }
+    }
+
+    /// Has etcd answer a question that changes nothing.
+    <Q, A> A ask(MethodDescriptor<Q, A> method, Q request, Runnable permit)
+            throws InterruptedException {
+        SourceLink link = link(admit());
+        permit.run();
+        return send(link, method, request, deadline);
+    }
+
+    /// Renews a lease in etcd, and returns its TTL. Returns empty if the tenant has switched.
+    OptionalLong renew(long lease) throws InterruptedException {
+        LeaseKeepAliveRequest request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+        while (state().isAdopting()) {
+            SourceLink link = link(state());
+            OptionalLong ttl = OptionalLong.empty();
+            SourceMember member = link.member(deadline);
+            try {
+                ttl =
+                        OptionalLong.of(
+                                member.send(
+                                                LeaseGrpc.getLeaseKeepAliveMethod(),
+                                                request,
+                                                deadline.minimum(Blocking.deadline(MEMBER_TIMEOUT)))
+                                        .getTTL());
+            } catch (StatusRuntimeException e) {
+                LOG.debug("a keepalive tries another member of etcd", e);
+                link.noteFailure(member);
+            }
+            // A fenced etcd still renews leases, so its response counts only if the switch comes
+            // later.
+            Blocking.catchUp(group, deadline);
+            if (ttl.isPresent() && state().isAdopting()) {
+                return ttl;
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    private <Q, A extends Message> A send(SourceLink link, RelayedWrite<Q, A> write, Deadline until)
+            throws InterruptedException {
+        return send(link, write.method(), write.request(), until);
+    }
+
+    private <Q, A> A send(SourceLink link, MethodDescriptor<Q, A> method, Q request, Deadline until)
+            throws InterruptedException {
+        SourceMember member = link.member(deadline);
+        try {
+            return member.send(method, request, until);
+        } catch (StatusRuntimeException e) {
+            if (SourceMember.is(e, Refusal.CORRUPT)) {
+                // The fence of a switch leaves no trace of the request.
+                throw new RefusalException(Refusal.FENCED);
+            }
+            boolean unauthorized = SourceMember.isUnauthorized(e);
+            if (!unauthorized && !FAILURES.contains(e.getStatus().getCode())) {
+                throw e.getStatus().asRuntimeException();
+            }
+            LOG.debug("a call that was relayed to {} has failed", member.endpoint(), e);
+            link.noteFailure(member);
+            // The client would take a refusal of Lattice's credentials for one of its own.
+            throw (unauthorized
+                            ? ErrorMapper.status(Refusal.FENCED)
+                            : ErrorMapper.status(ProposalFailure.TIMED_OUT))
+                    .asRuntimeException();
+        }
+    }
+
+    static ResponseHeader header(Message response) {
+        return (ResponseHeader)
+                response.getField(response.getDescriptorForType().findFieldByName("header"));
+    }
+}

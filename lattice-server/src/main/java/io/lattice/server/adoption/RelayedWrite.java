@@ -1,0 +1,122 @@
+package io.lattice.server.adoption;
+
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.RequestOp;
+import io.lattice.statemachine.auth.Requester;
+import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.txn.LeasedKeys;
+import io.lattice.statemachine.txn.Permissions;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A client's write as the call that etcd executes.
+///
+/// @param permission returns the reason to refuse the client, or null; etcd itself sees only root
+record RelayedWrite<Q, A extends Message>(
+        MethodDescriptor<Q, A> method,
+        Q request,
+        BiFunction<Permissions, LeasedKeys, @Nullable Refusal> permission) {
+
+    /// Converts a command. The proposing service has already authorized compactions and grants.
+    static RelayedWrite<?, ?> of(Command command) {
+        if (command.hasPut()) {
+            return new RelayedWrite<>(
+                    KVGrpc.getPutMethod(),
+                    command.getPut(),
+                    (user, leased) -> user.put(command.getPut(), leased));
+        }
+        if (command.hasDeleteRange()) {
+            return new RelayedWrite<>(
+                    KVGrpc.getDeleteRangeMethod(),
+                    command.getDeleteRange(),
+                    (user, _) -> user.delete(command.getDeleteRange()));
+        }
+        if (command.hasTxn()) {
+            return new RelayedWrite<>(
+                    KVGrpc.getTxnMethod(),
+                    command.getTxn(),
+                    (user, leased) -> user.txn(command.getTxn(), leased));
+        }
+        if (command.hasLeaseRevoke()) {
+            return new RelayedWrite<>(
+                    LeaseGrpc.getLeaseRevokeMethod(),
+                    command.getLeaseRevoke(),
+                    (user, leased) -> user.lease(command.getLeaseRevoke().getID(), leased));
+        }
+        if (command.hasLeaseGrant()) {
+            return new RelayedWrite<>(
+                    LeaseGrpc.getLeaseGrantMethod(), command.getLeaseGrant(), (_, _) -> null);
+        }
+        if (command.hasCompact()) {
+            return new RelayedWrite<>(
+                    KVGrpc.getCompactMethod(), command.getCompact(), (_, _) -> null);
+        }
+        throw new IllegalArgumentException("etcd has no call for " + command.getOperationCase());
+    }
+
+    /// Returns how many values the response to a command can have, but at most `max`.
+    static int values(Command command, int max) {
+        RequestOp.Builder whole = RequestOp.newBuilder();
+        if (command.hasDeleteRange()) {
+            whole.setRequestDeleteRange(command.getDeleteRange());
+        } else if (command.hasTxn()) {
+            whole.setRequestTxn(command.getTxn());
+        }
+        return Math.clamp(values(whole.build(), max), 1, max);
+    }
+
+    private static long values(RequestOp operation, int max) {
+        return switch (operation.getRequestCase()) {
+            case REQUEST_RANGE -> {
+                RangeRequest range = operation.getRequestRange();
+                yield range.getRangeEnd().isEmpty()
+                        ? 1
+                        : range.getLimit() > 0 ? Math.min(max, range.getLimit()) : max;
+            }
+            case REQUEST_DELETE_RANGE -> {
+                DeleteRangeRequest delete = operation.getRequestDeleteRange();
+                yield !delete.getPrevKv() ? 0 : delete.getRangeEnd().isEmpty() ? 1 : max;
+            }
+            case REQUEST_PUT -> operation.getRequestPut().getPrevKv() ? 1 : 0;
+            case REQUEST_TXN ->
+                    Stream.of(
+                                    operation.getRequestTxn().getSuccessList(),
+                                    operation.getRequestTxn().getFailureList())
+                            .mapToLong(branch ->
+                                    branch.stream().mapToLong(nested -> values(nested, max)).sum())
+                            .max()
+                            .orElseThrow();
+            case REQUEST_NOT_SET -> 0;
+        };
+    }
+
+    /// Checks the command's user against the copy's users, roles and leases.
+    ///
+    /// @throws RefusalException if the user may not make this write
+    void authorize(Command command, ReadView view) {
+        Requester requester =
+                command.hasRequester()
+                        ? new Requester(
+                                command.getRequester().getName(),
+                                command.getRequester().getAuthRevision())
+                        : Requester.NOBODY;
+        int keyspace = command.getKeyspace();
+        Refusal refusal =
+                permission.apply(
+                        new Permissions(view.auth(keyspace), requester),
+                        new LeaseReader(view, keyspace)::allWithin);
+        if (refusal != null) {
+            throw new RefusalException(refusal);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package io.lattice.server.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+
+class EtcdCountersTest {
+    @Test
+    void ownCallsAndEndedStreamsAreLeftOut() throws SourceException {
+        String page =
+                """
+                # TYPE etcd_server_id gauge
+                etcd_server_id{server_id="8e9e"} 1
+                etcd_server_client_requests_total{client_api_version="3.6",type="unary"} 1.2e+06
+                etcd_server_client_requests_total{client_api_version="lattice-7",type="unary"} 40
+                etcd_server_client_requests_total{client_api_version="lattice-77",type="stream"} 2
+                grpc_server_started_total{grpc_method="Watch",grpc_type="bidi_stream"} 9
+                grpc_server_started_total{grpc_method="Put",grpc_type="unary"} 50
+                grpc_server_handled_total{grpc_code="Canceled",grpc_method="Watch"} 4
+                grpc_server_handled_total{grpc_code="Unavailable",grpc_method="Watch"} 2
+                """;
+
+        assertThat(EtcdCounters.parse(page, "lattice-7"))
+                .isEqualTo(new EtcdCounters("server_id=\"8e9e\"", 1_200_002, 3));
+    }
+
+    @Test
+    void anotherPageIsNotTakenForAnIdleEtcd() {
+        assertThatThrownBy(() -> EtcdCounters.parse("<html>Welcome</html>", "lattice-7"))
+                .hasMessageContaining("allowed etcd's /metrics");
+    }
+}
