@@ -188,6 +188,10 @@ func newConditions(s settings, random, further *rand.Rand) conditions {
 		c.setup.ControlPlane = s.controlPlane
 	}
 	c.addTenants(random)
+	if s.adoption {
+		c.setup.Source = s.controlPlane
+		c.setup.TenantSpecs = append(c.setup.TenantSpecs, adoptingTenants()...)
+	}
 	c.faults = allowed(fault.Names(c.setup), s.faults)
 	if c.has(rogueTenant) {
 		c.abuses = allowed(rogue.Names(c.setup), s.abuses)

@@ -98,6 +98,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 		"--with operator,tls":                     "operator excludes",
 		"--steps drill --faults kill":             "operator excludes",
 		"--etcd --with operator":                  `unknown condition "operator"`,
+		"--adoption --with tls":                   "--adoption needs Lattice",
 		"--steps nap":                             `unknown step "nap"`,
 		"--nodes 4":                               "--nodes is 4",
 		"--kill-at noon":                          `unknown step "noon"`,

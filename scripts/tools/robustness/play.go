@@ -126,6 +126,9 @@ func begin(s settings, o origin) (_ subject, err error) {
 	if s.status {
 		return diagnosed{l}, nil
 	}
+	if s.adoption {
+		return adopting{l}, nil
+	}
 	return l, nil
 }
 

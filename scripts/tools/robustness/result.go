@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"io.lattice/tools/robustness/adoption"
 	"io.lattice/tools/robustness/check"
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
@@ -37,6 +38,9 @@ type result struct {
 	// moves is nil if the tenants stay in their groups.
 	moves  *move.Count
 	abuses []string
+	// switching and adoption are nil unless a tenant switches from an etcd.
+	switching *adoption.Plan
+	adoption  *adoption.Adoption
 	// arrivals are the late bytes that have reached a node.
 	arrivals []wire.Arrival
 	// steps are what an operator has done, in order.
@@ -53,12 +57,15 @@ type result struct {
 // failed records an error that has ended the round, under the promise that it breaks. nil is ignored.
 func (r *result) failed(err error) {
 	breach, breached := errors.AsType[*operator.Breach](err)
+	unswitched, stuck := errors.AsType[*adoption.Breach](err)
 	switch {
 	case err == nil:
 	case is[*cluster.EndedError](err):
 		r.broke("no node ends by itself", err)
 	case breached:
 		r.broke(breach.Promise, err)
+	case stuck:
+		r.broke(unswitched.Promise, err)
 	case is[*cluster.BehindError](err):
 		r.broke("nothing stale is called linearizable", err)
 	case is[*cluster.VotersError](err):
@@ -106,6 +113,9 @@ func (r *result) faults() []string {
 	var faults []string
 	if r.resize != nil {
 		faults = append(faults, r.resize.String())
+	}
+	if r.adoption != nil {
+		faults = append(faults, fmt.Sprintf("%v, %d switches aborted", r.switching, r.adoption.Aborted))
 	}
 	if len(r.abuses) > 0 {
 		faults = append(faults, "abuses "+strings.Join(r.abuses, ", "))

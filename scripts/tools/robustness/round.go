@@ -46,13 +46,18 @@ type round struct {
 
 func (l *life) play(s settings, seed uint64) *result {
 	began := time.Now()
-	ctx := context.Background()
 	r := round{life: l, result: &result{seed: seed, nodes: len(l.cluster.Nodes)}}
 	defer func() { r.took = time.Since(began) }()
 	if err := r.draw(s); err != nil {
 		r.failed(err)
 		return r.result
 	}
+	r.run(context.Background())
+	return r.result
+}
+
+// run plays what was drawn, and records the broken promises.
+func (r *round) run(ctx context.Context) {
 	err := r.loadGuarded(ctx)
 	for _, a := range r.accounts {
 		err = errors.Join(err, a.close())
@@ -65,10 +70,17 @@ func (l *life) play(s settings, seed uint64) *result {
 	}
 	// The end of a node explains most other failures, so it is reported whatever else has happened.
 	if !is[*cluster.EndedError](err) {
-		r.failed(l.cluster.Survived())
+		r.failed(r.cluster.Survived())
 	}
 	r.failed(err)
-	return r.result
+}
+
+// checkedTenants returns the tenants that have a workload.
+func (r *round) checkedTenants() (tenants []*cluster.Tenant) {
+	for _, l := range r.ledgers {
+		tenants = append(tenants, l.tenant)
+	}
+	return tenants
 }
 
 // random returns one of the round's independent sources of choices.
@@ -136,6 +148,9 @@ func (r *round) load(ctx context.Context) error {
 		circumstances.Leaving = r.change.Subject
 	} else if r.change != nil {
 		circumstances.Joining = r.change.Subject
+	}
+	if r.adoption != nil {
+		circumstances.Source = r.adoption.Source
 	}
 	for _, l := range r.ledgers {
 		a, err := l.openAccount(circumstances)
@@ -221,7 +236,11 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 		case <-change.ended:
 		}
 	}
-	err = fault.Run(ctx, r.cluster, r.plan)
+	if r.adoption != nil {
+		err = r.adoption.Disturb(ctx, *r.switching)
+	} else {
+		err = fault.Run(ctx, r.cluster, r.plan)
+	}
 	healed = time.Now()
 	close(cues.Healed)
 	for _, a := range r.accounts {
@@ -237,7 +256,7 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	if err := r.awaitWrites(ctx, change, earliest); err != nil {
 		return healed, err
 	}
-	if r.change != nil {
+	if r.change != nil || r.adoption != nil {
 		healed = later(healed, change.endedAt)
 	}
 	return healed, nil
@@ -260,17 +279,25 @@ func startTask(work func() error) *task {
 	return t
 }
 
-// startChange starts the round's membership change or its moves, which exclude each other.
+// startChange starts the round's membership change, its moves or its switch, which exclude each other.
 func (r *round) startChange(ctx context.Context, cues move.Cues) *task {
 	return startTask(func() error {
 		limit := cluster.Patience + r.conditions.transferTime()
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		if r.conditions.has(moves) {
-			tenants := append(slices.Clone(r.cluster.Tenants[:len(r.ledgers)]), r.sweeper.tenant)
+			tenants := append(r.checkedTenants(), r.sweeper.tenant)
 			count, err := move.Run(ctx, r.random(8), tenants, cues)
 			r.moves = &count
 			return err
+		}
+		if r.adoption != nil {
+			select {
+			case <-cues.Healed:
+				return r.adoption.Complete(ctx)
+			case <-ctx.Done():
+				return ctx.Err()
+			}
 		}
 		if r.change == nil {
 			return nil
@@ -357,7 +384,7 @@ func later(a, b time.Time) time.Time {
 // recover waits until every node serves reads and writes of every tenant, and the sweep has
 // ended. The callers take their time until then.
 func (r *round) recover(ctx context.Context, healed time.Time, sweep *task) error {
-	if err := r.cluster.Recover(ctx, r.cluster.Tenants[:len(r.ledgers)]); err != nil {
+	if err := r.cluster.Recover(ctx, r.checkedTenants()); err != nil {
 		return err
 	}
 	for _, a := range r.accounts {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -44,19 +45,21 @@ type settings struct {
 	older string
 	// status: the rounds check `lattice status` instead of what clients see.
 	status bool
+	// adoption: each round switches a tenant from an etcd.
+	adoption bool
 	// chosen has the options that ask for the same kind of rounds.
 	chosen string
 }
 
 // shaping are the options that a command has to repeat to play the same rounds.
-var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "status"}
+var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "status", "adoption"}
 
 func parse(arguments []string) (settings, error) {
 	var s settings
 	flags := flag.NewFlagSet("robustness", flag.ContinueOnError)
 	program := flags.String("program", "", "what runs a node: a distribution's bin/lattice, or etcd")
 	etcd := flags.Bool("etcd", false, "the program is etcd")
-	flags.StringVar(&s.controlPlane, "control-plane", ".tools/etcd", "the etcd that keeps the manifest of clusters with groups")
+	flags.StringVar(&s.controlPlane, "control-plane", ".tools/etcd", "the etcd that keeps the manifest of clusters with groups, or that tenants follow")
 	flags.IntVar(&s.rounds, "rounds", 10, "how many rounds")
 	flags.DurationVar(&s.within, "within", 0, "begin no further round after this time")
 	flags.DurationVar(&s.patience, "patience", cluster.Patience, "how long a membership change or any other wait may take")
@@ -77,6 +80,7 @@ func parse(arguments []string) (settings, error) {
 	steps := flags.String("steps", "", "procedures that the operator chooses from, separated by commas; implies --with operator")
 	flags.StringVar(&s.older, "upgrade-from", "", "bin/lattice of an older release, with which each cluster begins; implies --with operator")
 	flags.BoolVar(&s.status, "status", false, "play each kind of fault in turn, and check that lattice status names it")
+	flags.BoolVar(&s.adoption, "adoption", false, "switch a tenant from an etcd in each round, with a fault at one of the steps")
 	if err := flags.Parse(arguments); err != nil {
 		return s, err
 	}
@@ -87,6 +91,8 @@ func parse(arguments []string) (settings, error) {
 		return s, errors.New("--program is missing")
 	case s.status && (*etcd || *faults == "none" || *with+*without+*abuses+*join+*killAt+*side+*steps+s.older != ""):
 		return s, errors.New("--status needs Lattice and some faults, and excludes all conditions")
+	case s.adoption && (*etcd || s.status || *faults+*with+*without+*abuses+*join+*killAt+*side+*steps+s.older != ""):
+		return s, errors.New("--adoption needs Lattice, and excludes --faults and all conditions")
 	case s.rounds < 1:
 		return s, fmt.Errorf("--rounds is %d, and has to be 1 or more", s.rounds)
 	case s.patience < time.Second:
@@ -111,6 +117,9 @@ func parse(arguments []string) (settings, error) {
 	}
 	if s.status {
 		*with, *without, s.nodes = withBackup, "all", max(s.nodes, 3)
+	}
+	if s.adoption {
+		*without, s.nodes = "all", cmp.Or(s.nodes, 3)
 	}
 	if err := s.setConditions(*with, *without); err != nil {
 		return s, err

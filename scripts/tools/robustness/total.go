@@ -51,14 +51,14 @@ type total struct {
 	// delay is that of the latest arrival.
 	delay time.Duration
 
-	sizes, conditions, faults, changes, kills, abuses, steps, arrivals tally
+	sizes, conditions, faults, changes, kills, abuses, steps, arrivals, switches tally
 }
 
 func newTotal(s settings) *total {
 	t := &total{
 		product: s.server.Name(), began: time.Now(),
 		sizes: tally{}, conditions: tally{}, faults: tally{}, changes: tally{}, kills: tally{}, abuses: tally{}, steps: tally{},
-		arrivals: tally{},
+		arrivals: tally{}, switches: tally{},
 	}
 	for _, name := range conditionNames(s.server) {
 		t.conditions[name] = 0
@@ -82,6 +82,10 @@ func (t *total) add(r *result, c conditions) {
 	if r.resize != nil {
 		t.changes.add(string(r.resize.Kind))
 		t.kills.add(r.resize.Kills()...)
+	}
+	if r.adoption != nil {
+		t.switches.add(r.switching.Kinds()...)
+		t.switches["aborted attempts"] += r.adoption.Aborted
 	}
 	t.abuses.add(r.abuses...)
 	for _, arrival := range r.arrivals {
@@ -107,6 +111,9 @@ func (t *total) String() string {
 	}
 	if t.conditions[lateBytes] > 0 {
 		text += fmt.Sprintf("late arrivals %d, after up to %.0f s: %v\n", t.arrivals.sum(), t.delay.Seconds(), t.arrivals)
+	}
+	if len(t.switches) > 0 {
+		text += fmt.Sprintf("switches: %v\n", t.switches)
 	}
 	if len(t.abuses) > 0 {
 		text += fmt.Sprintf("abuses: %v\n", t.abuses)

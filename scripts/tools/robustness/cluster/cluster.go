@@ -57,6 +57,8 @@ type Setup struct {
 	TenantSpecs []TenantSpec
 	// ControlPlane is the etcd program that keeps the manifest; empty for a standalone cluster.
 	ControlPlane string
+	// Source is the etcd program that tenants follow, or empty. It excludes TLS.
+	Source string
 	// TLS secures all connections, with certificates on both sides.
 	TLS bool
 	// SmallHeap gives the nodes a heap of 128 MiB.
@@ -95,35 +97,44 @@ type Cluster struct {
 
 // New prepares a cluster in an empty directory, without starting its nodes.
 func New(setup Setup, dir string) (*Cluster, error) {
-	connected, err := wire.New(setup.Size + setup.Spares)
+	places := setup.Size + setup.Spares
+	if setup.Source != "" {
+		places += sourceSize
+	}
+	connected, err := wire.New(places)
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{Setup: setup, Wire: connected, dir: dir}
-	for _, spec := range setup.TenantSpecs {
+	return c, c.populate()
+}
+
+// populate creates the tenants and the nodes.
+func (c *Cluster) populate() (err error) {
+	for _, spec := range c.TenantSpecs {
 		c.Tenants = append(c.Tenants, &Tenant{TenantSpec: spec, Cluster: c, probes: map[*Node]*clientv3.Client{}})
 	}
-	if setup.TLS {
-		if c.authority, err = NewAuthority(setup.TenantSpecs); err != nil {
-			return nil, err
+	if c.TLS {
+		if c.authority, err = NewAuthority(c.TenantSpecs); err != nil {
+			return err
 		}
 	}
-	for range setup.Size {
+	for range c.Size {
 		if _, err := c.newNode(); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if setup.ControlPlane != "" {
+	if c.ControlPlane != "" {
 		if c.plane, err = startControlPlane(c); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	for _, node := range c.Nodes {
 		if err := c.Server.Prepare(node, c); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return c, nil
+	return nil
 }
 
 // Tenant returns the tenant of that name, or nil if the cluster has none.
@@ -229,8 +240,14 @@ func (c *Cluster) Keep() error {
 	return errors.Join(errs...)
 }
 
-// Close kills all nodes.
+// Close kills all nodes, and removes the wire.
 func (c *Cluster) Close() error {
+	defer c.Wire.Close()
+	return c.Release()
+}
+
+// Release kills all nodes.
+func (c *Cluster) Release() error {
 	var errs []error
 	for _, node := range c.Nodes {
 		errs = append(errs, c.release(node))
@@ -238,6 +255,5 @@ func (c *Cluster) Close() error {
 	if c.plane != nil {
 		errs = append(errs, c.plane.close())
 	}
-	c.Wire.Close()
 	return errors.Join(errs...)
 }

@@ -70,6 +70,9 @@ slow_request_ms = 0
 	if c.Backup {
 		text += fmt.Sprintf("\n[backup]\nto = %q\ninterval = %q\n", c.BackupDir(), BackupInterval)
 	}
+	if c.Source != "" {
+		text += c.sourceSection()
+	}
 	return os.WriteFile(l.config(node), []byte(text), 0o644)
 }
 

@@ -87,6 +87,11 @@ func Integer(field protowire.Number, value int64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), uint64(value))
 }
 
+// Fixed encodes a field of the type fixed64.
+func Fixed(field protowire.Number, value uint64) []byte {
+	return protowire.AppendFixed64(protowire.AppendTag(nil, field, protowire.Fixed64Type), value)
+}
+
 // Flag encodes a boolean field.
 func Flag(field protowire.Number, value bool) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), protowire.EncodeBool(value))

@@ -55,12 +55,14 @@ type Round struct {
 	Joining, Leaving *cluster.Node
 	// Tenants is the number of tenants with a workload. They share the volume of large values.
 	Tenants int
+	// Source is the etcd that the tenant follows, or nil.
+	Source *cluster.Cluster
 	// Dir is a place for files.
 	Dir string
 }
 
-// Start lets clients of all nodes work until Stop and Finish. The default tenant has clients of each
-// single node besides.
+// Start lets clients of all nodes work until Stop and Finish. The default tenant, or one that follows an etcd,
+// has clients of each single node besides.
 //
 // from is a revision from which on history may be read.
 func Start(recorder *Recorder, tenant *cluster.Tenant, from int64, round Round) (*Workload, error) {
@@ -97,7 +99,7 @@ func (w *Workload) startAll(ctx context.Context, round Round) error {
 			c := w.newCaller(client, node.Name)
 			c.learner = node == round.Joining
 			w.startCaller(ctx, c)
-		} else if w.tenant.Name == cluster.DefaultTenant {
+		} else if w.tenant.Name == cluster.DefaultTenant || round.Source != nil {
 			w.startClients(ctx, client, node.Name)
 		}
 		if node != round.Leaving {
@@ -105,9 +107,34 @@ func (w *Workload) startAll(ctx context.Context, round Round) error {
 			w.writers = append(w.writers, writer{last, w.newRequests(last)})
 		}
 	}
+	if round.Source != nil {
+		return w.startStraggler(ctx, round.Source)
+	}
 	if w.tenant.Secured {
 		return w.startGuest(ctx)
 	}
+	return nil
+}
+
+// startStraggler starts a client that keeps writing to a followed etcd. The tenant must have whatever
+// etcd acknowledges. The client does not read, because etcd's data is old after the switch.
+func (w *Workload) startStraggler(ctx context.Context, source *cluster.Cluster) error {
+	client, err := source.Tenants[0].Connect(cluster.Worker, source.Nodes...)
+	if err != nil {
+		return err
+	}
+	w.opened = append(w.opened, client)
+	c := w.newCaller(client, "")
+	r := w.newRequests(c)
+	w.calling.Go(func() {
+		for ctx.Err() == nil {
+			longest := pauseMax
+			if c.call(context.Background(), single(history.Step{Do: history.Put, Key: r.key(), Value: r.value()})).Fate != history.Answered {
+				longest = failedPauseMax
+			}
+			rest(ctx, upTo(r.random, longest))
+		}
+	})
 	return nil
 }
 

@@ -141,7 +141,12 @@ enum Defect {
     /// An identity that was taken off has the rights of one that was never listed.
     NO_REVOCATION(
             new Detour(
-                    "io.lattice.gateway.admission.Rights", "AccessRules.revoked", "revokeNobody"));
+                    "io.lattice.gateway.admission.Rights", "AccessRules.revoked", "revokeNobody")),
+
+    /// A tenant switches from an etcd without fencing it.
+    UNFENCED_ETCD(
+            new Detour(
+                    "io.lattice.server.adoption.Switchover", "SourceFence.raise", "raiseNoFence"));
 
     private final List<Detour> detours;
 

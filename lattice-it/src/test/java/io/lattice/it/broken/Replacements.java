@@ -208,4 +208,6 @@ public final class Replacements {
     }
 
     public static void compareNothing(Object turn, long revision) {}
+
+    public static void raiseNoFence(Object member, long fence) {}
 }

@@ -58,6 +58,11 @@ class RobustnessTest {
         play(1, "--with=operator", "--patience=4m");
     }
 
+    @Test
+    void tenantsSwitchFromAnEtcdDuringTheFaults() throws IOException {
+        play(2, "--adoption", "--patience=4m");
+    }
+
     private static void play(int rounds, String... options) throws IOException {
         Path directory = ServerFolder.of("robustness");
         Path program = directory.resolve("lattice/bin/lattice");
