@@ -1,4 +1,4 @@
-"""Real clients that must not be harmed by a sick member: a lock holder, and Kubernetes' API server with a watch."""
+"""Real clients that a sick member or a switch must not harm: a lock holder, and Kubernetes' API server with a watch."""
 
 import contextlib
 import json
@@ -17,7 +17,7 @@ OBJECTS = f"{API}/api/v1/namespaces/default/configmaps"
 CURL = ["curl", "-fksN", "-H", f"Authorization: Bearer {TOKEN}", "-H", "Content-Type: application/json"]
 
 
-def _urls(members: Sequence[Member]) -> str:
+def urls(members: Sequence[Member]) -> str:
     return ",".join(member.url for member in members)
 
 
@@ -27,7 +27,7 @@ def _get(url: str) -> str:
 
 def api_server(program: pathlib.Path, members: Sequence[Member],
                folder: pathlib.Path) -> contextlib.AbstractContextManager[Api]:
-    return running(program, _urls(members), PORT, folder, f"--advertise-address={namespaces.SUBNET}.254")
+    return running(program, urls(members), PORT, folder, f"--advertise-address={namespaces.SUBNET}.254")
 
 
 @contextlib.contextmanager
@@ -49,10 +49,10 @@ def watched_objects(case: str, folder: pathlib.Path) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def held_lock(etcdctl: pathlib.Path, case: str, members: Sequence[Member], folder: pathlib.Path) -> Iterator[None]:
-    """Holds a lock with a TTL of 5 s through some members. Raises ClusterError if it is lost."""
+def held_lock(etcdctl: pathlib.Path, case: str, endpoints: str, folder: pathlib.Path) -> Iterator[None]:
+    """Holds a lock with a TTL of 5 s through some endpoints. Raises ClusterError if it is lost."""
     log = folder / f"{case}.lock"
-    with NodeProcess(f"{case}: the lock holder", [etcdctl, "--endpoints", _urls(members), "lock", "--ttl=5", case],
+    with NodeProcess(f"{case}: the lock holder", [etcdctl, "--endpoints", endpoints, "lock", "--ttl=5", case],
                      log) as holder:
         wait_until([holder], "the lock is not held", lambda: f"{case}/" in log.read_text(), 20)
         yield
