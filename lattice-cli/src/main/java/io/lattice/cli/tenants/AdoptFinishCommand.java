@@ -31,10 +31,22 @@ final class AdoptFinishCommand extends AdminCommand {
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         FinishAdoptionRequest request =
                 FinishAdoptionRequest.newBuilder().setTenant(tenant.name()).setForce(force).build();
-        AdoptionStatus status;
+        AdoptionStatus status = tenant.describe(cluster);
+        if (!status.hasAdoption()) {
+            say(
+                    status,
+                    "tenant %s has no adoption to finish, so nothing was changed"
+                            .formatted(status.getTenant()));
+            return;
+        }
         do {
             status = cluster.admin(admin -> admin.finishAdoption(request));
         } while (waitsFor(status.getWaitingFor()));
-        say(status, "tenant %s has nothing more to do with an etcd".formatted(status.getTenant()));
+        say(
+                status,
+                "the adoption of tenant %s is finished; etcd %s"
+                        .formatted(
+                                status.getTenant(),
+                                force ? "was neither checked nor fenced again" : "can be stopped"));
     }
 }

@@ -15,11 +15,16 @@ import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.DescribeAdoptionRequest;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.proto.v3lockpb.LockRequest;
 import io.lattice.proto.v3lockpb.LockResponse;
 import io.lattice.proto.v3lockpb.UnlockRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,19 +33,28 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The relay and the switch keep what clients hold, and refuse what would lose data. `make robustness` adds the faults.
 @Tag("faults")
 class SwitchTest {
     @RegisterExtension static final Clusters clusters = new Clusters();
 
+    @TempDir Path folder;
+
     private static Trial follow(String name) {
+        return follow(name, "");
+    }
+
+    private static Trial follow(String name, String sections) {
         TestCluster etcd = clusters.plain(name + "-etcd", new EtcdKind(true), 1);
         Trial trial =
                 new Trial(
                         etcd,
                         clusters.plain(
-                                name, new LatticeKind(Trial.source("prod", etcd.endpoints())), 1),
+                                name,
+                                new LatticeKind(Trial.source("prod", etcd.endpoints()) + sections),
+                                1),
                         "default");
         trial.etcdctl("put", "k", "v");
         trial.start("prod");
@@ -87,12 +101,91 @@ class SwitchTest {
 
         assertThat(waiter).isNotDone();
         assertThat(trial.run("adopt", "cancel", "--yes", "--force").err())
-                .contains("after the start of a switch");
+                .contains("which has switched");
         var _ =
                 LockGrpc.newBlockingStub(client.channel())
                         .unlock(UnlockRequest.newBuilder().setKey(held).build());
         assertThat(waiter.get(30, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(5);
         assertThat(trial.etcd().client(0).revision()).isEqualTo(4);
+    }
+
+    private static String value(Trial trial, boolean serializable) {
+        RangeRequest read =
+                RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .setSerializable(serializable)
+                        .build();
+        return KVGrpc.newBlockingStub(trial.copy(0))
+                .range(read)
+                .getKvs(0)
+                .getValue()
+                .toStringUtf8();
+    }
+
+    @Test
+    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale() throws IOException {
+        Trial trial = follow("restored");
+        Path snapshot = folder.resolve("etcd.db");
+        trial.etcdctl("snapshot", "save", snapshot.toString());
+        trial.etcdctl("put", "k", "lost");
+        assertThat(value(trial, false)).isEqualTo("lost");
+        trial.await(
+                "etcd's position is known",
+                status -> status.getAdoption().getReport().getRevision() == 3);
+
+        trial.lattice().pause(0);
+        trial.restoreEtcd(snapshot);
+        trial.etcdctl("put", "k", "new");
+        trial.lattice().resume(0);
+
+        assertThatThrownBy(() -> value(trial, false)).hasMessageContaining("lattice adopt status");
+    }
+
+    @Test
+    void theCopyIsClosedOnceEtcdRefusesLatticesOwnCalls() {
+        Trial trial = follow("closed");
+
+        trial.etcdctl("user", "add", "root:secret");
+        trial.etcdctl("user", "grant-role", "root", "root");
+        trial.etcdctl("auth", "enable");
+
+        trial.awaitProblem("the role root");
+        assertThatThrownBy(() -> value(trial, true)).hasMessageContaining("cannot relay calls");
+    }
+
+    @Test
+    void aSecondCopyServesNothingCurrentFromAnEtcdThatTheFirstHasFenced() {
+        Trial first = follow("second", Trial.tenant("other"));
+        Trial second = new Trial(first.etcd(), first.lattice(), "other");
+        second.start("prod");
+        second.awaitEqual();
+
+        var _ = first.run("adopt", "switch", "--force").orThrow();
+
+        second.awaitProblem("the alarm CORRUPT");
+        assertThatThrownBy(() -> value(second, false)).hasMessageContaining("cannot relay calls");
+    }
+
+    @Test
+    void theBackupContinuesAcrossTheSwitch() throws IOException {
+        Path backup = Files.createDirectory(folder.resolve("backup"));
+        Path snapshot = folder.resolve("etcd.db");
+        Trial trial = follow("backup", Trial.backup(backup));
+        NodeClient client = trial.lattice().client(0);
+        trial.awaitSaved(_ -> true);
+        client.grantWithKeys(5, 3_600, "relayed", 1);
+
+        var _ = trial.run("adopt", "switch", "--force").orThrow();
+        client.grantWithKeys(6, 3_600, "own", 1);
+        trial.awaitSaved(mark -> mark.getRevision() == 4);
+
+        var _ =
+                trial.run("backup", "restore", "--from=" + backup, "--output=" + snapshot)
+                        .orThrow();
+        trial.restoreEtcd(snapshot);
+        assertThat(trial.etcd().client(0).hashKv(0).getHash())
+                .isEqualTo(client.hashKv(0).getHash());
+        assertThat(trial.etcdctl("lease", "list")).contains("found 2 leases");
     }
 
     @Test

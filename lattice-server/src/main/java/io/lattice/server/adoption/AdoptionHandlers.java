@@ -49,9 +49,6 @@ public record AdoptionHandlers(
     private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(7);
     private static final Duration SAVE_POLL_PAUSE = Duration.ofMillis(50);
 
-    /// A tenant whose last relayed call is older than this counts as having no clients.
-    private static final long RELAYED_SECONDS = 30;
-
     /// A store can take this multiple of the bytes that etcd uses.
     private static final int DISK_FACTOR = 3;
 
@@ -210,14 +207,16 @@ public record AdoptionHandlers(
         Adoption adoption = state.residence().getAdoption();
         if (state.hasSwitched() || (state.isSwitching() && !adoption.getReport().getStopped())) {
             throw refusal(
-                    "found the tenant %s after the start of a switch; allowed one that only follows etcd"
-                            .formatted(request.getTenant()));
+                    "found the tenant %s, which %s; allowed one that only follows etcd"
+                            .formatted(
+                                    request.getTenant(),
+                                    state.hasSwitched() ? "has switched" : "is switching"));
         }
         if (state.isFollowing() && !request.getForce()) {
-            if (Instant.now().getEpochSecond() - adoption.getRelayedSecond() < RELAYED_SECONDS) {
+            if (AdoptionVerdict.hasClients(adoption)) {
                 throw refusal(
                         "nothing was changed: clients have written through Lattice in the last %d s, and would find an empty store. Point them back to etcd, or add --force"
-                                .formatted(RELAYED_SECONDS));
+                                .formatted(AdoptionVerdict.RELAYED_SECONDS));
             }
             if (adoption.getAbortedFencesCount() > 0) {
                 withSource(
@@ -300,7 +299,7 @@ public record AdoptionHandlers(
             }
             withSource(
                     adoption,
-                    "etcd cannot be left fenced",
+                    "the last check of etcd has failed",
                     member -> {
                         SourceFence.requireUnchanged(member, adoption.getAttempt());
                         SourceFence.raise(member, adoption.getAttempt().getFence());

@@ -36,7 +36,9 @@ final class AdoptionJob implements Runnable {
         this.tenant = tenant;
         this.resources = resources;
         this.overQuota = overQuota;
-        this.snapshots = new SourceSnapshots(resources.scratch());
+        this.snapshots =
+                new SourceSnapshots(
+                        resources.scratch(), () -> AdoptionVerdict.hasClients(tenant.adoption()));
         this.reporter = new AdoptionReporter(tenant);
     }
 
@@ -146,6 +148,11 @@ final class AdoptionJob implements Runnable {
                             : "has a problem with its etcd, and tries again",
                     text);
         }
-        reporter.update(report -> report.setFailure(text).setStopped(stopped));
+        // If etcd refuses Lattice's own login, its users have changed.
+        boolean unauthorized = SourceMember.isUnauthorized(failure);
+        reporter.update(report ->
+                report.setFailure(text)
+                        .setStopped(stopped)
+                        .setUsersOutdated(unauthorized || report.getUsersOutdated()));
     }
 }

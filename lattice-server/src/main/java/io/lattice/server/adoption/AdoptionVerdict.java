@@ -29,6 +29,9 @@ public final class AdoptionVerdict {
 
     private static final long CHECKED_SECONDS = 20;
 
+    /// A tenant whose last relayed call is older than this counts as having no clients.
+    static final long RELAYED_SECONDS = 30;
+
     private AdoptionVerdict() {}
 
     /// Describes a tenant at present, without its size.
@@ -98,6 +101,11 @@ public final class AdoptionVerdict {
                                 : "")
                 .setVerified(problem.isEmpty() && report.getSettled())
                 .build();
+    }
+
+    /// Returns whether clients have recently written or renewed leases through the relay.
+    static boolean hasClients(Adoption adoption) {
+        return Instant.now().getEpochSecond() - adoption.getRelayedSecond() < RELAYED_SECONDS;
     }
 
     /// Returns why a client may be bypassing the relay, or an empty string.

@@ -36,6 +36,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -170,7 +171,13 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                 .name("lattice-adopt-relay")
                 .start(() -> {
                     try {
-                        work.run(new RelayedCall(group, keyspace, this::link, deadline), deadline);
+                        work.run(
+                                new RelayedCall(
+                                        group,
+                                        keyspace,
+                                        adoption -> link(keyspace, adoption),
+                                        deadline),
+                                deadline);
                     } catch (InterruptedException e) {
                         failed.accept(
                                 ErrorMapper.status(ProposalFailure.STOPPED)
@@ -182,11 +189,14 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                 });
     }
 
-    private SourceLink link(Adoption adoption) {
+    private SourceLink link(int keyspace, Adoption adoption) {
         if (!resources.owns(adoption)) {
             throw new RefusalException(Refusal.ADOPTING);
         }
-        return links.computeIfAbsent(adoption.getId(), _ -> new SourceLink(resources, adoption));
+        LongSupplier raftIndex =
+                () -> group.keyspace(keyspace).residence().getAdoption().getReport().getRaftIndex();
+        return links.computeIfAbsent(
+                adoption.getId(), _ -> new SourceLink(resources, adoption, raftIndex));
     }
 
     @SuppressWarnings("unchecked") // A message's builder builds its type.

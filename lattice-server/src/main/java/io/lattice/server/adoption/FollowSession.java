@@ -35,7 +35,7 @@ final class FollowSession {
     private static final Duration EVENT_WAIT = Duration.ofMillis(200);
 
     /// In this time, a restored etcd is not expected to regain its former Raft index.
-    private static final long UNSEEN_SECONDS_MAX = 30;
+    static final long UNSEEN_SECONDS_MAX = 30;
 
     private static final int PROBES_MAX = 3_600;
 

@@ -8,6 +8,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
@@ -21,6 +22,7 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -81,6 +83,10 @@ final class RelayedCall {
         if (!state.isFollowing() || adoption.getReport().getStopped()) {
             throw new RefusalException(Refusal.ADOPTING);
         }
+        if (adoption.getReport().getAlarm().contains(AlarmType.CORRUPT.name())) {
+            // Another store may have switched from this etcd.
+            throw new RefusalException(Refusal.FENCED);
+        }
         return links.apply(adoption);
     }
 
@@ -90,6 +96,7 @@ final class RelayedCall {
         while (state().isAdopting()) {
             Keyspace before = state();
             SourceLink link = link(before);
+            requireFollowed(before);
             SourceMember member = link.member(deadline);
             long revision;
             try {
@@ -129,19 +136,34 @@ final class RelayedCall {
 
     /// Makes sure that etcd still decides, because this node may have missed a switch.
     private Keyspace admit() throws InterruptedException {
+        // A held call is repeated often, and needs no read index for that.
+        requireRelaying(state());
         Blocking.catchUp(group, deadline);
         Keyspace state = state();
-        Adoption adoption = state.residence().getAdoption();
-        AdoptionReport report = adoption.getReport();
-        // While following fails, etcd would execute a write that cannot be acknowledged.
-        boolean held =
-                adoption.getAttempt().getStage() == SwitchAttempt.Stage.HOLDING
-                        || report.getUsersOutdated()
-                        || !report.getFailure().isEmpty();
-        if (!state.isAdopting() || (held && !report.getStopped())) {
+        requireRelaying(state);
+        return state;
+    }
+
+    private static void requireRelaying(Keyspace state) {
+        SwitchAttempt attempt = state.residence().getAdoption().getAttempt();
+        if (!state.isAdopting() || attempt.getStage() == SwitchAttempt.Stage.HOLDING) {
             throw new RefusalException(Refusal.FENCED);
         }
-        return state;
+        requireFollowed(state);
+    }
+
+    /// Holds the call unless the leader vouches for the copy. Otherwise etcd may have been restored to another history
+    /// with the same revisions, and would execute a write that cannot be acknowledged.
+    private static void requireFollowed(Keyspace state) {
+        AdoptionReport report = state.residence().getAdoption().getReport();
+        boolean doubtful =
+                report.getUsersOutdated()
+                        || !report.getFailure().isEmpty()
+                        || Instant.now().getEpochSecond() - report.getCurrentSecond()
+                                > FollowSession.UNSEEN_SECONDS_MAX;
+        if (doubtful && !report.getStopped()) {
+            throw new RefusalException(Refusal.FENCED);
+        }
     }
 
     /// Has etcd execute a write, and returns its response once the copy has that revision.

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,7 @@ final class SourceLink implements AutoCloseable {
 
     private final AdoptionResources resources;
     private final Adoption adoption;
+    private final LongSupplier raftIndex;
     private final ReentrantLock searching = new ReentrantLock();
     private final AtomicReference<@Nullable SourceMember> current = new AtomicReference<>();
     private volatile @Nullable SourceCluster cluster;
@@ -38,7 +40,11 @@ final class SourceLink implements AutoCloseable {
     private int next = ThreadLocalRandom.current().nextInt(1 << 16);
     private Deadline reopening = Blocking.deadline(Duration.ZERO);
 
-    SourceLink(AdoptionResources resources, Adoption adoption) {
+    /// Creates the link.
+    ///
+    /// @param raftIndex supplies the index that etcd is known to have reached; a restored etcd has a lower one
+    SourceLink(AdoptionResources resources, Adoption adoption, LongSupplier raftIndex) {
+        this.raftIndex = raftIndex;
         this.resources = resources;
         this.adoption = adoption;
     }
@@ -52,6 +58,8 @@ final class SourceLink implements AutoCloseable {
             if (known != null && known.isConnected()) {
                 return known;
             }
+            // A member that has reconnected is checked again.
+            current.compareAndSet(known, null);
             if (!search()) {
                 Thread.sleep(POLL_PAUSE);
             }
@@ -106,7 +114,9 @@ final class SourceLink implements AutoCloseable {
     private boolean serves(SourceMember member) {
         try {
             member.logIn(CHECK_TIMEOUT);
-            return member.header(CHECK_TIMEOUT).getClusterId() == adoption.getClusterId();
+            long reached = raftIndex.getAsLong();
+            return member.header(CHECK_TIMEOUT).getClusterId() == adoption.getClusterId()
+                    && member.status().getRaftIndex() >= reached;
         } catch (StatusRuntimeException e) {
             LOG.debug("no calls are relayed to {}", member.endpoint(), e);
             return false;

@@ -364,20 +364,20 @@ final class SourceMember implements AutoCloseable {
     }
 
     /// Returns whether etcd has refused this connection's credentials.
-    static boolean isUnauthorized(StatusRuntimeException failure) {
+    static boolean isUnauthorized(Exception failure) {
         return needsLogin(failure)
                 || Stream.of(Refusal.AUTH_FAILED, Refusal.PERMISSION_DENIED, Refusal.USER_NOT_FOUND)
                         .anyMatch(refusal -> is(failure, refusal));
     }
 
-    private static boolean needsLogin(StatusRuntimeException failure) {
+    private static boolean needsLogin(Exception failure) {
         return is(failure, Refusal.INVALID_TOKEN)
                 || is(failure, Refusal.OLD_AUTH_REVISION)
                 || is(failure, Refusal.USER_EMPTY);
     }
 
-    static boolean is(StatusRuntimeException failure, Refusal refusal) {
-        return String.valueOf(failure.getStatus().getDescription()).contains(refusal.text());
+    static boolean is(Exception failure, Refusal refusal) {
+        return String.valueOf(failure.getMessage()).contains(refusal.text());
     }
 
     private static CallOptions within(Duration timeout) {

@@ -1,5 +1,7 @@
 package io.lattice.server.adoption;
 
+import io.grpc.Deadline;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.statemachine.backup.SnapshotExport;
 import io.lattice.statemachine.backup.SnapshotFile;
 import java.io.IOException;
@@ -7,7 +9,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /// Fetches etcd's snapshots, and limits the share of its time that etcd spends on them. One thread at a time uses it.
 final class SourceSnapshots {
@@ -17,10 +19,13 @@ final class SourceSnapshots {
     /// The longest that a needed snapshot waits. etcd may compact the missing changes meanwhile.
     private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
+    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+
     /// The pause after a snapshot, as a multiple of the time that it took.
     private static final int PAUSE_FACTOR = 10;
 
     private final ScratchFiles scratch;
+    private final BooleanSupplier urgent;
     private volatile long nextNanos = System.nanoTime();
 
     /// Reads a verified snapshot.
@@ -28,7 +33,11 @@ final class SourceSnapshots {
         void read(SnapshotExport snapshot) throws IOException, InterruptedException;
     }
 
-    SourceSnapshots(ScratchFiles scratch) {
+    /// Creates the fetcher.
+    ///
+    /// @param urgent whether clients may be waiting for the next snapshot
+    SourceSnapshots(ScratchFiles scratch, BooleanSupplier urgent) {
+        this.urgent = urgent;
         this.scratch = scratch;
     }
 
@@ -36,9 +45,13 @@ final class SourceSnapshots {
         return System.nanoTime() - nextNanos >= 0;
     }
 
-    /// Waits for the end of the pause or [#WAIT_MAX], fetches a snapshot into a temporary file, and passes it to a reader.
+    /// Fetches a snapshot into a temporary file, and passes it to a reader. Unless that is urgent, it first waits for
+    /// the end of the pause or [#WAIT_MAX].
     void fetch(SourceMember member, Reader reader) throws IOException, InterruptedException {
-        TimeUnit.NANOSECONDS.sleep(Math.min(WAIT_MAX.toNanos(), nextNanos - System.nanoTime()));
+        Deadline patience = Blocking.deadline(WAIT_MAX);
+        while (!isRested() && !patience.isExpired() && !urgent.getAsBoolean()) {
+            Thread.sleep(POLL_PAUSE);
+        }
         scratch.requireFreeBytes(member.status().getDbSize());
         Path path = scratch.create();
         try {

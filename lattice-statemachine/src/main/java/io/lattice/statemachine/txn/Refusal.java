@@ -49,7 +49,7 @@ public enum Refusal {
     /// The tenant is a copy of a running etcd, and the call is not one that it relays.
     ADOPTING(
             Code.FAILED_PRECONDITION,
-            "lattice: the tenant is a copy of a running etcd, and cannot serve this call; see `lattice adopt status`"),
+            "lattice: the tenant is a copy of a running etcd: it does not relay this call, or has stopped following; see `lattice adopt status`"),
     /// A call was held for too long, or the copy follows etcd no more. The request has left no trace.
     NOT_RELAYED(
             Code.UNAVAILABLE,
