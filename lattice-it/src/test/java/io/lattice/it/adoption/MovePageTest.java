@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The commands of docs/move-from-etcd.md work as they are written. Each way begins with the etcd that the one before it has left.
+/// The commands of docs/move-from-etcd.md work as they are written. Each way begins with the etcd that the one
+/// before it has left.
 @Tag("faults")
 class MovePageTest {
     @RegisterExtension static final Clusters clusters = new Clusters();

@@ -1,6 +1,5 @@
 package io.lattice.raft.read;
 
-import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ReadIndexRequest;

@@ -16,7 +16,8 @@ import java.time.Duration;
 import java.util.List;
 
 /// A leader's work between a switch and `lattice adopt finish`. It first does what would have prolonged the pause: it
-/// gives the leases their remaining times, and compares the hashes. It then checks that etcd stays fenced. One thread runs it.
+/// gives the leases their remaining times, and compares the hashes. It then checks that etcd stays fenced.
+/// One thread runs it.
 record FormerSource(AdoptedTenant tenant, SourceMember member, AdoptionReporter reporter) {
     private static final Duration CHECK_PAUSE = Duration.ofSeconds(5);
     private static final int LEASES_PER_STEP = 1_024;

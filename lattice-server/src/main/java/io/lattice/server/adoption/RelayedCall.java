@@ -203,7 +203,7 @@ final class RelayedCall {
         Adoption known = state.residence().getAdoption();
         long copied =
                 state.hasSwitched() ? known.getAttempt().getRevision() : state.completeRevision();
-        // Otherwise the copy was cancelled, etcd was restored, or somebody has lifted the fence.
+        // The copy may have been cancelled, etcd restored, or the fence lifted.
         if (known.getId() != adoption
                 || known.getCancelled()
                 || revision < before
@@ -239,8 +239,7 @@ final class RelayedCall {
                 LOG.debug("a keepalive tries another member of etcd", e);
                 link.noteFailure(member);
             }
-            // A fenced etcd still renews leases, so its response counts only if the switch comes
-            // later.
+            // A fenced etcd still renews leases, so its response counts only before the switch.
             Blocking.catchUp(group, deadline);
             if (ttl.isPresent() && state().isAdopting()) {
                 return ttl;

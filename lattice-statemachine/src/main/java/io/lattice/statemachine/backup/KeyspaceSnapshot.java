@@ -38,7 +38,8 @@ import java.util.function.LongConsumer;
 /// If a compaction has not removed all of its history yet, it is recorded as scheduled. etcd
 /// resumes it on startup.
 public final class KeyspaceSnapshot implements BoltWriter.Contents {
-    /// The storage version that all releases of etcd accept. 3.7 stores the same buckets as 3.6, which refuses a later version.
+    /// The storage version that all releases of etcd accept. 3.7 stores the same buckets as 3.6, which
+    /// refuses a later version.
     public static final String PORTABLE_VERSION = "3.6.0";
 
     private static final byte[] NOTHING = new byte[0];
