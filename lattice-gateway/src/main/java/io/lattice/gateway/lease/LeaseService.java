@@ -54,6 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Implements etcd's Lease gRPC service (`etcdserverpb.Lease`). Grants, revocations and renewals
@@ -311,8 +312,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
         if (isRelayed(keyspace)) {
-            // The copy's own response is dropped, because the copy knows no remaining times.
-            Runnable permit = () -> timeToLive(keyspace, request, caller);
+            // The copy knows no remaining times.
+            Runnable permit = () -> requireReadable(keyspace, caller, _ -> revealed(request));
             relay.ask(keyspace, LeaseGrpc.getLeaseTimeToLiveMethod(), request, permit, reply);
             return;
         }
@@ -325,10 +326,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             int keyspace, LeaseTimeToLiveRequest request, Caller caller) {
         try (ReadView view = group.store().view()) {
             LeaseReader leases = new LeaseReader(view, keyspace);
-            AuthState auth = view.auth(keyspace);
-            if (request.getKeys() && auth.enabled()) {
-                require(caller.permissions(auth).keysOf(request.getID(), leases::allWithin));
-            }
+            requireReadable(view, keyspace, caller, _ -> revealed(request));
             LeaseTimeToLiveResponse.Builder response =
                     LeaseTimeToLiveResponse.newBuilder()
                             .setHeader(headers.at(view.revision(keyspace)))
@@ -344,6 +342,29 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             return response.setTTL(status.remainingSeconds())
                     .setGrantedTTL(status.grantedSeconds())
                     .build();
+        }
+    }
+
+    /// Returns the leases whose keys a request reveals.
+    private static List<Long> revealed(LeaseTimeToLiveRequest request) {
+        return request.getKeys() ? List.of(request.getID()) : List.of();
+    }
+
+    private void requireReadable(
+            int keyspace, Caller caller, Function<LeaseReader, List<Long>> ids) {
+        try (ReadView view = group.store().view()) {
+            requireReadable(view, keyspace, caller, ids);
+        }
+    }
+
+    /// Checks that a caller may read all keys of some leases.
+    private static void requireReadable(
+            ReadView view, int keyspace, Caller caller, Function<LeaseReader, List<Long>> ids) {
+        AuthState auth = view.auth(keyspace);
+        if (auth.enabled()) {
+            LeaseReader leases = new LeaseReader(view, keyspace);
+            Permissions permissions = caller.permissions(auth);
+            ids.apply(leases).forEach(id -> require(permissions.keysOf(id, leases::allWithin)));
         }
     }
 
@@ -375,12 +396,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
         if (isRelayed(keyspace)) {
-            // The copy's own list is dropped, because it may be seconds old.
+            // The copy's own list may be seconds old.
             relay.ask(
                     keyspace,
                     LeaseGrpc.getLeaseLeasesMethod(),
                     request,
-                    () -> list(keyspace, caller),
+                    () -> requireReadable(keyspace, caller, LeaseReader::ids),
                     reply);
             return;
         }
@@ -392,13 +413,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// caller may not read.
     private LeaseLeasesResponse list(int keyspace, Caller caller) {
         try (ReadView view = group.store().view()) {
-            LeaseReader leases = new LeaseReader(view, keyspace);
-            List<Long> ids = leases.ids();
-            AuthState auth = view.auth(keyspace);
-            if (auth.enabled()) {
-                Permissions permissions = caller.permissions(auth);
-                ids.forEach(id -> require(permissions.keysOf(id, leases::allWithin)));
-            }
+            List<Long> ids = new LeaseReader(view, keyspace).ids();
+            requireReadable(view, keyspace, caller, _ -> ids);
             LeaseLeasesResponse.Builder response =
                     LeaseLeasesResponse.newBuilder().setHeader(headers.at(view.revision(keyspace)));
             for (long id : ids) {

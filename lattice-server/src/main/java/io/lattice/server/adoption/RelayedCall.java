@@ -176,7 +176,7 @@ final class RelayedCall {
         SourceLink link = link(admitted);
         RelayedWrite<?, ?> write = RelayedWrite.of(command);
         try (ReadView view = group.store().view()) {
-            write.authorize(command, view);
+            RelayedWrite.authorize(command, view);
         }
         boolean physical = command.getCompact().getPhysical();
         Message response =

@@ -11,55 +11,32 @@ import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.txn.LeasedKeys;
 import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
-import java.util.function.BiFunction;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// A client's write as the call that etcd executes.
-///
-/// @param permission returns the reason to refuse the client, or null; etcd itself sees only root
-record RelayedWrite<Q, A extends Message>(
-        MethodDescriptor<Q, A> method,
-        Q request,
-        BiFunction<Permissions, LeasedKeys, @Nullable Refusal> permission) {
+record RelayedWrite<Q, A extends Message>(MethodDescriptor<Q, A> method, Q request) {
 
-    /// Converts a command. The proposing service has already authorized compactions and grants.
     static RelayedWrite<?, ?> of(Command command) {
         if (command.hasPut()) {
-            return new RelayedWrite<>(
-                    KVGrpc.getPutMethod(),
-                    command.getPut(),
-                    (user, leased) -> user.put(command.getPut(), leased));
+            return new RelayedWrite<>(KVGrpc.getPutMethod(), command.getPut());
         }
         if (command.hasDeleteRange()) {
-            return new RelayedWrite<>(
-                    KVGrpc.getDeleteRangeMethod(),
-                    command.getDeleteRange(),
-                    (user, _) -> user.delete(command.getDeleteRange()));
+            return new RelayedWrite<>(KVGrpc.getDeleteRangeMethod(), command.getDeleteRange());
         }
         if (command.hasTxn()) {
-            return new RelayedWrite<>(
-                    KVGrpc.getTxnMethod(),
-                    command.getTxn(),
-                    (user, leased) -> user.txn(command.getTxn(), leased));
+            return new RelayedWrite<>(KVGrpc.getTxnMethod(), command.getTxn());
         }
         if (command.hasLeaseRevoke()) {
-            return new RelayedWrite<>(
-                    LeaseGrpc.getLeaseRevokeMethod(),
-                    command.getLeaseRevoke(),
-                    (user, leased) -> user.lease(command.getLeaseRevoke().getID(), leased));
+            return new RelayedWrite<>(LeaseGrpc.getLeaseRevokeMethod(), command.getLeaseRevoke());
         }
         if (command.hasLeaseGrant()) {
-            return new RelayedWrite<>(
-                    LeaseGrpc.getLeaseGrantMethod(), command.getLeaseGrant(), (_, _) -> null);
+            return new RelayedWrite<>(LeaseGrpc.getLeaseGrantMethod(), command.getLeaseGrant());
         }
         if (command.hasCompact()) {
-            return new RelayedWrite<>(
-                    KVGrpc.getCompactMethod(), command.getCompact(), (_, _) -> null);
+            return new RelayedWrite<>(KVGrpc.getCompactMethod(), command.getCompact());
         }
         throw new IllegalArgumentException("etcd has no call for " + command.getOperationCase());
     }
@@ -100,21 +77,14 @@ record RelayedWrite<Q, A extends Message>(
         };
     }
 
-    /// Checks the command's user against the copy's users, roles and leases.
+    /// Checks the command's user against the copy's users, roles and leases. etcd itself sees only root.
     ///
     /// @throws RefusalException if the user may not make this write
-    void authorize(Command command, ReadView view) {
-        Requester requester =
-                command.hasRequester()
-                        ? new Requester(
-                                command.getRequester().getName(),
-                                command.getRequester().getAuthRevision())
-                        : Requester.NOBODY;
+    static void authorize(Command command, ReadView view) {
         int keyspace = command.getKeyspace();
         Refusal refusal =
-                permission.apply(
-                        new Permissions(view.auth(keyspace), requester),
-                        new LeaseReader(view, keyspace)::allWithin);
+                new Permissions(view.auth(keyspace), Requester.of(command))
+                        .command(command, new LeaseReader(view, keyspace)::allWithin);
         if (refusal != null) {
             throw new RefusalException(refusal);
         }

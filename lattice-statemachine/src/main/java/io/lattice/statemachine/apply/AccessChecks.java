@@ -13,10 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Checks at apply time whether the user who sent a command has permission to run it. The check
 /// uses the users and roles as they are immediately before the command.
 ///
-/// It checks puts, deletions, transactions, lease revocations and the commands of the Auth service
-/// except logins. All other commands pass, including compactions, lease grants and lease renewals,
-/// because the proposing node has already authorized them. While the tenant has authentication
-/// disabled, every command passes. Only the apply thread uses this class.
+/// Only the apply thread uses this class.
 final class AccessChecks {
     private final Lessor lessor;
 
@@ -31,12 +28,7 @@ final class AccessChecks {
             lessor.attachAs(Requester.NOBODY, auth);
             return null;
         }
-        Requester requester =
-                command.hasRequester()
-                        ? new Requester(
-                                command.getRequester().getName(),
-                                command.getRequester().getAuthRevision())
-                        : Requester.NOBODY;
+        Requester requester = Requester.of(command);
         // Cached lease permissions are valid until users or roles change. They do not apply to a
         // request that was authenticated before the last change.
         lessor.attachAs(
@@ -46,26 +38,6 @@ final class AccessChecks {
                 auth);
         Permissions permissions = new Permissions(auth, requester);
         LeasedKeys leased = (lease, spans) -> lessor.allKeys(batch, keyspace, lease, spans);
-        return switch (command.getOperationCase()) {
-            case PUT -> permissions.put(command.getPut(), leased);
-            case DELETE_RANGE -> permissions.delete(command.getDeleteRange());
-            case TXN -> permissions.txn(command.getTxn(), leased);
-            case LEASE_REVOKE -> permissions.lease(command.getLeaseRevoke().getID(), leased);
-            case AUTH -> command.getAuth().hasLogin() ? null : permissions.root();
-            case COMPACT,
-                    LEASE_GRANT,
-                    LEASE_RENEW,
-                    ALARM,
-                    BACKUP_MARK,
-                    IMPORT_STEP,
-                    ADOPTION_STEP,
-                    RESIDENCE_STEP,
-                    PUBLISH_MEMBER,
-                    CHANGE_MEMBERS,
-                    RAISE_LEVEL,
-                    LEASE_TICK,
-                    OPERATION_NOT_SET ->
-                    null;
-        };
+        return permissions.command(command, leased);
     }
 }

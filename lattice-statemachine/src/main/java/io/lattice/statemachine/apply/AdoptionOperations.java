@@ -159,10 +159,9 @@ final class AdoptionOperations {
     private void open(EntryBatch batch, Keyspace before, SwitchAttempt done) {
         // The millisecond tells these leases from those that are granted before the next tick.
         long fromMs = batch.leaseClock().deadlineMs(-1);
-        lessor.startImported(batch, before.id(), fromMs);
-        Residence.Builder after = before.residence().toBuilder().setState(Residence.State.SERVING);
+        Residence.Builder after = before.residence().toBuilder();
         after.getAdoptionBuilder().setAttempt(done.toBuilder().setLeasesFromMs(fromMs));
-        batch.setResidence(before.id(), after.build());
+        imports.serve(batch, before.id(), after, fromMs);
     }
 
     private @Nullable Refusal inheritTimes(

@@ -300,9 +300,14 @@ final class ImportOperations {
             batch.raiseRevision(keyspace, before.revision() + bump);
             batch.compact(keyspace, before.revision() + bump);
         }
-        lessor.startImported(batch, keyspace, batch.leaseClock().deadlineMs(0));
-        batch.setResidence(keyspace, known.toBuilder().setState(Residence.State.SERVING).build());
+        serve(batch, keyspace, known.toBuilder(), batch.leaseClock().deadlineMs(0));
         return null;
+    }
+
+    /// Lets an imported keyspace serve, and starts the TTLs of its leases at a time of the lease clock.
+    void serve(EntryBatch batch, int keyspace, Residence.Builder residence, long leasesFromMs) {
+        lessor.startImported(batch, keyspace, leasesFromMs);
+        batch.setResidence(keyspace, residence.setState(Residence.State.SERVING).build());
     }
 
     /// Takes one step back towards the end of the revision before the last. After the first copy,

@@ -1,5 +1,7 @@
 package io.lattice.statemachine.auth;
 
+import io.lattice.proto.command.Command;
+
 /// The user on whose behalf a request is made.
 ///
 /// @param name the name of the user, who may not exist; empty for a client certificate without a
@@ -9,6 +11,14 @@ package io.lattice.statemachine.auth;
 public record Requester(String name, long revision) {
     /// The requester of a request that carries no credentials.
     public static final Requester NOBODY = new Requester("", 0);
+
+    /// Returns the user that the proposing node has recorded in a command.
+    public static Requester of(Command command) {
+        return command.hasRequester()
+                ? new Requester(
+                        command.getRequester().getName(), command.getRequester().getAuthRevision())
+                : NOBODY;
+    }
 
     /// Returns whether the request identifies a user.
     public boolean isKnown() {

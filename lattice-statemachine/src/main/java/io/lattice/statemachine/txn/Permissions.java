@@ -1,6 +1,7 @@
 package io.lattice.statemachine.txn;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
@@ -48,6 +49,33 @@ public final class Permissions {
     /// Returns the requester whose permissions are checked.
     public Requester requester() {
         return requester;
+    }
+
+    /// Checks puts, deletions, transactions, lease revocations and the commands of the Auth service
+    /// except logins. All other commands pass, including compactions, lease grants and lease renewals,
+    /// because the proposing node has already authorized them.
+    public @Nullable Refusal command(Command command, LeasedKeys leased) {
+        return switch (command.getOperationCase()) {
+            case PUT -> put(command.getPut(), leased);
+            case DELETE_RANGE -> delete(command.getDeleteRange());
+            case TXN -> txn(command.getTxn(), leased);
+            case LEASE_REVOKE -> lease(command.getLeaseRevoke().getID(), leased);
+            case AUTH -> command.getAuth().hasLogin() ? null : root();
+            case COMPACT,
+                    LEASE_GRANT,
+                    LEASE_RENEW,
+                    ALARM,
+                    BACKUP_MARK,
+                    IMPORT_STEP,
+                    ADOPTION_STEP,
+                    RESIDENCE_STEP,
+                    PUBLISH_MEMBER,
+                    CHANGE_MEMBERS,
+                    RAISE_LEVEL,
+                    LEASE_TICK,
+                    OPERATION_NOT_SET ->
+                    null;
+        };
     }
 
     /// Checks a request that any authenticated user may make, even one that has since been deleted.
