@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
-import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.Ports;
+import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdoptionStatus;
@@ -26,9 +27,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -119,6 +120,36 @@ class AdoptionFaultsTest {
         assertThat(trial.etcd().client(0).revision()).isEqualTo(4);
     }
 
+    @Test
+    void kineIsRefusedWithAndWithoutALogin() throws IOException {
+        String address = "127.0.0.1:" + Ports.free();
+        String sources =
+                Trial.source("kine", "http://" + address)
+                        + Trial.source("login", "http://" + address)
+                        + "password_path = \"%s\"\n"
+                                .formatted(Files.writeString(folder.resolve("password"), "secret"));
+        Trial trial = prepare("kine", sources);
+
+        try (ServerProcess kine =
+                ServerProcess.start(
+                        "kine",
+                        List.of(Tools.pinned("kine").toString(), address),
+                        Map.of(),
+                        clusters.directory("kine.log"))) {
+            Await.until(
+                    "kine serves",
+                    Trial.LIMIT,
+                    () -> kine.logText().contains("kine is listening"),
+                    kine::logText);
+
+            for (String source : List.of("kine", "login")) {
+                assertThatThrownBy(() -> trial.start(source))
+                        .hasMessageContaining("such as kine; allowed etcd 3.5 or later");
+            }
+        }
+        assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
+    }
+
     private Trial prepareTenant(String name, String sections) {
         Trial trial = prepare(name, Trial.tenant("copy") + sections);
         return new Trial(trial.etcd(), trial.lattice(), "copy");
@@ -188,9 +219,7 @@ class AdoptionFaultsTest {
 
         trial.awaitProblem("the hashes differ at revision 36");
         assertThat(trial.run("adopt", "status").exit()).isEqualTo(1);
-        List<String> status = new ArrayList<>(Tools.lattice());
-        status.addAll(List.of("status", "--endpoints=" + trial.lattice().endpoints()));
-        assertThat(Command.run(Trial.LIMIT, status).out())
+        assertThat(trial.runOnCluster("status").out())
                 .contains("Tenant copy is not known to equal");
         try (InputStream metrics =
                 URI.create(

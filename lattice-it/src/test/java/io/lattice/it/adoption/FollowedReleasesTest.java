@@ -9,7 +9,6 @@ import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
-import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
@@ -29,7 +28,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -218,21 +216,9 @@ class FollowedReleasesTest {
 
     private String source(String name, TestCluster etcd, String user, String password)
             throws IOException {
-        TestCertificates tls = Objects.requireNonNull(etcd.tls());
-        return Trial.source(name, etcd.endpoints())
-                + """
-                tls_ca_path = "%s"
-                tls_chain_path = "%s"
-                tls_key_path = "%s"
-                user = "%s"
-                password_path = "%s"
-                """
-                        .formatted(
-                                tls.ca(),
-                                tls.clientCertificate(),
-                                tls.clientKey(),
-                                user,
-                                Files.writeString(folder.resolve(name), password));
+        return Trial.secureSource(name, etcd)
+                + "user = \"%s\"\npassword_path = \"%s\"\n"
+                        .formatted(user, Files.writeString(folder.resolve(name), password));
     }
 
     /// Leaves two more leases, and ends with a deletion.

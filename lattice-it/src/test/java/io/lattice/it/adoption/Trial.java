@@ -3,6 +3,7 @@ package io.lattice.it.adoption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -13,6 +14,7 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.TenantChannels;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdminGrpc;
@@ -35,6 +37,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -47,6 +50,14 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
     static String source(String name, String endpoints) {
         return "[sources.%s]\nendpoints = [\"%s\"]\ncompare_interval = \"1s\"\n"
                 .formatted(name, endpoints.replace(",", "\", \""));
+    }
+
+    /// Returns a section with a source that Lattice calls with the certificate `client`.
+    static String secureSource(String name, TestCluster etcd) {
+        TestCertificates tls = Objects.requireNonNull(etcd.tls());
+        return source(name, etcd.endpoints())
+                + "tls_ca_path = \"%s\"\ntls_chain_path = \"%s\"\ntls_key_path = \"%s\"\n"
+                        .formatted(tls.ca(), tls.clientCertificate(), tls.clientKey());
     }
 
     static String tenant(String name) {
@@ -82,9 +93,13 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
 
     /// Runs a command for the tenant.
     Command.Result run(String... arguments) {
+        return runOnCluster(ObjectArrays.concat(arguments, "--tenant=" + tenant));
+    }
+
+    Command.Result runOnCluster(String... arguments) {
         List<String> command = new ArrayList<>(Tools.lattice());
         command.addAll(List.of(arguments));
-        command.addAll(List.of("--tenant=" + tenant, "--endpoints=" + lattice.endpoints()));
+        command.add("--endpoints=" + lattice.endpoints());
         return Command.run(LIMIT, command);
     }
 
