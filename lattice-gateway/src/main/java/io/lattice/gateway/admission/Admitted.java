@@ -115,6 +115,11 @@ public final class Admitted {
         return tenant;
     }
 
+    /// Returns whether a listed administrator makes this call to maintain the tenant.
+    public boolean maintains() {
+        return maintenance;
+    }
+
     /// Returns whether a listed administrator looks after a customer. The default tenant is the
     /// administrators' own, so its users and its quota apply to them.
     public boolean looksAfter() {

@@ -236,11 +236,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// Returns what renews a stream's leases. The stream outlasts the switch from a followed etcd.
     private KeepAliveStream.Renewer renewer(Route route) {
         Renewals own = renewals.of(route);
+        Caller caller = Credentials.current();
         return (id, answer) -> {
             if (isRelayed(route.keyspace())) {
                 relay.renew(
                         route.keyspace(),
                         id,
+                        caller,
                         answer::renewed,
                         () -> own.renew(id, answer),
                         answer::failed);

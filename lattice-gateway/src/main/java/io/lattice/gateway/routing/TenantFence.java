@@ -169,9 +169,12 @@ public final class TenantFence implements ServerInterceptor {
     }
 
     private boolean withholds(Keyspace state, ServerCall<?, ?> call) {
-        return withheld.test(state)
-                && REPAIRS.stream()
-                        .noneMatch(call.getMethodDescriptor().getFullMethodName()::startsWith);
+        return withheld.test(state) && !repairs(call.getMethodDescriptor().getFullMethodName());
+    }
+
+    /// Returns whether administrators need a method to repair a tenant.
+    public static boolean repairs(String method) {
+        return REPAIRS.stream().anyMatch(method::startsWith);
     }
 
     private final class FencedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {

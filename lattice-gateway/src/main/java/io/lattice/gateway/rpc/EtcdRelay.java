@@ -5,6 +5,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.lattice.proto.command.Command;
 import io.lattice.raft.write.ProposalFailure;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.txn.Caller;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -13,6 +15,16 @@ import java.util.function.LongConsumer;
 ///
 /// No method blocks, and the callbacks run on any thread. Thread-safe.
 public interface EtcdRelay {
+    /// Runs `confirmed` once etcd has shown that it still has these users. The other methods check that themselves.
+    ///
+    /// @param optional whether the call goes on if etcd cannot be asked
+    void confirmUsers(
+            int keyspace,
+            AuthState users,
+            boolean optional,
+            Runnable confirmed,
+            Consumer<StatusRuntimeException> refused);
+
     /// Runs `ready` once the copy has every revision that etcd had when this method was called.
     void awaitCurrent(int keyspace, Runnable ready, Consumer<StatusRuntimeException> refused);
 
@@ -36,6 +48,7 @@ public interface EtcdRelay {
     void renew(
             int keyspace,
             long lease,
+            Caller caller,
             LongConsumer renewed,
             Runnable switched,
             Consumer<ProposalFailure> failed);

@@ -15,6 +15,11 @@ import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.DescribeAdoptionRequest;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
+import io.lattice.proto.etcdserverpb.AlarmResponse;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.Event;
@@ -34,6 +39,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The relay and the switch keep what clients hold, and refuse what would lose data. `make robustness` adds the faults.
 @Tag("faults")
@@ -122,23 +129,81 @@ class SwitchTest {
                 .toStringUtf8();
     }
 
-    @Test
-    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale() throws IOException {
-        Trial trial = follow("restored");
+    @ParameterizedTest
+    @ValueSource(ints = {0, 34})
+    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale(int mebibytes) throws IOException {
+        Trial trial = follow("restored-" + mebibytes);
+        NodeClient etcd = trial.etcd().client(0);
+        for (int i = 0; i < mebibytes; i++) {
+            var _ = etcd.kv(30).put(Trial.put("large" + i, 1 << 20).build());
+        }
         Path snapshot = folder.resolve("etcd.db");
         trial.etcdctl("snapshot", "save", snapshot.toString());
         trial.etcdctl("put", "k", "lost");
         assertThat(value(trial, false)).isEqualTo("lost");
-        trial.await(
-                "etcd's position is known",
-                status -> status.getAdoption().getReport().getRevision() == 3);
 
         trial.lattice().pause(0);
+        long formerIndex = etcd.status().getRaftIndex();
         trial.restoreEtcd(snapshot);
         trial.etcdctl("put", "k", "new");
+        while (etcd.status().getRaftIndex() <= formerIndex) {
+            var _ =
+                    AuthGrpc.newBlockingStub(etcd.channel())
+                            .authStatus(AuthStatusRequest.getDefaultInstance());
+        }
         trial.lattice().resume(0);
 
         assertThatThrownBy(() -> value(trial, false)).hasMessageContaining("lattice adopt status");
+    }
+
+    @Test
+    void etcdStaysFencedIfACloneOfTheClusterLiftsTheFenceOfTheAttempt() {
+        Trial trial = follow("sealed");
+        var _ = trial.run("adopt", "switch", "--force").orThrow();
+        long fence =
+                trial.await("the switch is verified", AdoptionStatus::getVerified)
+                        .getAdoption()
+                        .getAttempt()
+                        .getFence();
+
+        // A clone from within the pause sends this request once it has aborted the attempt.
+        AlarmResponse lifted =
+                trial.etcd()
+                        .client(0)
+                        .maintenance(30)
+                        .alarm(
+                                AlarmRequest.newBuilder()
+                                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                                        .setAlarm(AlarmType.CORRUPT)
+                                        .setMemberID(fence)
+                                        .build());
+
+        assertThat(lifted.getAlarmsList()).hasSize(1);
+        assertThatThrownBy(() -> trial.etcd().client(0).kv(30).put(Trial.put("k", 1).build()))
+                .hasMessageContaining("corrupt cluster");
+    }
+
+    @Test
+    void aTenantThatHasFencedItsEtcdIsErasedOnlyAfterTheFinish() {
+        TestCluster etcd = clusters.plain("erased-etcd", new EtcdKind(true), 1);
+        Trial trial =
+                new Trial(
+                        etcd,
+                        clusters.plain(
+                                "erased",
+                                new LatticeKind(Trial.source("prod", etcd.endpoints())),
+                                1),
+                        "copy");
+        var _ = trial.runOnCluster("tenant", "create", "copy", "--identity=copy").orThrow();
+        trial.start("prod");
+        trial.awaitEqual();
+        var _ = trial.run("adopt", "switch", "--force").orThrow();
+        var _ = trial.runOnCluster("tenant", "suspend", "copy").orThrow();
+
+        assertThat(trial.runOnCluster("tenant", "erase", "copy", "--yes").err())
+                .contains("has fenced its etcd; allowed one after `lattice adopt finish`");
+        var _ = trial.run("adopt", "finish").orThrow();
+        assertThat(trial.runOnCluster("tenant", "erase", "copy", "--yes").exit()).isZero();
     }
 
     @Test

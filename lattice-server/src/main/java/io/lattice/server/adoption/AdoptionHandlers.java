@@ -167,7 +167,7 @@ public record AdoptionHandlers(
                     "the last check of etcd has failed",
                     member -> {
                         SourceFence.requireUnchanged(member, adoption.getAttempt());
-                        SourceFence.raise(member, adoption.getAttempt().getFence());
+                        SourceFence.seal(member, adoption.getAttempt());
                     });
         }
         var _ =

@@ -20,7 +20,9 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.store.Adoption;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
@@ -36,7 +38,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,6 +91,23 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
     }
 
     @Override
+    public void confirmUsers(
+            int keyspace,
+            AuthState users,
+            boolean optional,
+            Runnable confirmed,
+            Consumer<StatusRuntimeException> refused) {
+        boolean own = resources.owns(group.keyspace(keyspace).residence().getAdoption());
+        start(
+                keyspace,
+                refused,
+                (call, _) -> {
+                    call.confirmUsers(users, optional, own);
+                    confirmed.run();
+                });
+    }
+
+    @Override
     public void awaitCurrent(
             int keyspace, Runnable ready, Consumer<StatusRuntimeException> refused) {
         start(
@@ -134,6 +152,7 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
     public void renew(
             int keyspace,
             long lease,
+            Caller caller,
             LongConsumer renewed,
             Runnable switched,
             Consumer<ProposalFailure> failed) {
@@ -141,7 +160,7 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
         start(
                 keyspace,
                 _ -> failed.accept(ProposalFailure.TIMED_OUT),
-                (call, _) -> call.renew(lease).ifPresentOrElse(renewed, switched));
+                (call, _) -> call.renew(lease, caller).ifPresentOrElse(renewed, switched));
     }
 
     private void startLimited(int keyspace, int values, Reply<?> reply, Work work) {
@@ -193,10 +212,8 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
         if (!resources.owns(adoption)) {
             throw new RefusalException(Refusal.ADOPTING);
         }
-        LongSupplier raftIndex =
-                () -> group.keyspace(keyspace).residence().getAdoption().getReport().getRaftIndex();
         return links.computeIfAbsent(
-                adoption.getId(), _ -> new SourceLink(resources, adoption, raftIndex));
+                adoption.getId(), _ -> new SourceLink(resources, adoption, group, keyspace));
     }
 
     @SuppressWarnings("unchecked") // A message's builder builds its type.

@@ -1,23 +1,33 @@
 package io.lattice.server.adoption;
 
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Iterables;
+import io.grpc.Deadline;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.etcdserverpb.AuthStatusResponse;
 import io.lattice.proto.history.Users;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.statemachine.auth.AuthState;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Compares the copy's hash and users with etcd's. Both can take long, so it runs on a thread of its own, and leaves
-/// what the copy lacks for the session to fetch.
-final class CopyVerifier implements Runnable {
+/// Compares the copy's hash and users with etcd's, and leaves changed users for the session to fetch. Each comparison
+/// has a thread of its own, because clients wait for changed users, and a hash can take minutes.
+final class CopyVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(CopyVerifier.class);
 
-    private static final Duration USERS_PAUSE = Duration.ofSeconds(10);
+    private static final Duration USERS_PAUSE = Duration.ofSeconds(1);
+
+    /// The pause between two comparisons of users that are not in force, because each adds an entry to etcd's log.
+    private static final Duration UNUSED_USERS_PAUSE = Duration.ofSeconds(10);
+
+    private static final Duration HASH_POLL_PAUSE = Duration.ofSeconds(10);
 
     private final AdoptedTenant tenant;
     private final SourceCluster source;
@@ -26,6 +36,16 @@ final class CopyVerifier implements Runnable {
     private final AdoptionReporter reporter;
     private final AtomicReference<@Nullable Users> changedUsers = new AtomicReference<>();
     private final HashComparer hashes;
+
+    /// Why the last comparisons have failed, by subject. Guarded by this.
+    private final Map<String, String> failures = new TreeMap<>();
+
+    /// Only the thread that compares users uses this.
+    private Deadline unusedUsersDue = Blocking.deadline(Duration.ZERO);
+
+    private interface Comparison {
+        void run() throws IOException, InterruptedException;
+    }
 
     CopyVerifier(
             AdoptedTenant tenant,
@@ -52,32 +72,52 @@ final class CopyVerifier implements Runnable {
         changedUsers.set(null);
     }
 
-    @Override
-    public void run() {
+    /// Compares the users until the thread is interrupted.
+    void followUsers() {
+        repeat("users", USERS_PAUSE, this::compareUsers);
+    }
+
+    /// Compares the hashes until the thread is interrupted.
+    void followHashes() {
+        repeat(
+                "hashes",
+                Comparators.min(HASH_POLL_PAUSE, source.config().compareInterval()),
+                this::compareHashes);
+    }
+
+    private void repeat(String subject, Duration pause, Comparison comparison) {
         try {
             while (true) {
-                check();
-                Thread.sleep(Comparators.min(USERS_PAUSE, source.config().compareInterval()));
+                try {
+                    comparison.run();
+                    report(subject, null);
+                } catch (IOException | RuntimeException e) {
+                    LOG.debug(
+                            "the {} of tenant {} were not compared with etcd's",
+                            subject,
+                            tenant.name(),
+                            e);
+                    if (!Thread.currentThread().isInterrupted()) {
+                        report(subject, SourceException.describe(e));
+                    }
+                }
+                Thread.sleep(pause);
             }
         } catch (InterruptedException e) {
             LOG.debug("the session has ended", e);
         }
     }
 
-    private void check() throws InterruptedException {
-        try {
-            compareUsers();
+    private synchronized void report(String subject, @Nullable String failure) {
+        failures.compute(subject, (_, _) -> failure);
+        String first = Iterables.getFirst(failures.values(), "");
+        reporter.update(report -> report.setCheckFailure(first));
+    }
 
-            // Changed users get the next snapshot.
-            if (!reporter.latest().getUsersOutdated() || hashes.isSmall()) {
-                hashes.compareIfDue();
-            }
-            reporter.update(AdoptionReport.Builder::clearCheckFailure);
-        } catch (IOException | RuntimeException e) {
-            LOG.debug("tenant {} was not compared with etcd", tenant.name(), e);
-            if (!Thread.currentThread().isInterrupted()) {
-                reporter.update(report -> report.setCheckFailure(SourceException.describe(e)));
-            }
+    private void compareHashes() throws IOException, InterruptedException {
+        // Changed users get the next snapshot.
+        if (!reporter.latest().getUsersOutdated() || hashes.isSmall()) {
+            hashes.compareIfDue();
         }
     }
 
@@ -86,7 +126,15 @@ final class CopyVerifier implements Runnable {
         if (changedUsers.get() != null) {
             return;
         }
-        boolean outdated = differ(member.authStatus(), tenant.state().auth());
+        AuthState own = tenant.state().auth();
+        if (!own.enabled()
+                && !unusedUsersDue.isExpired()
+                && !reporter.latest().getUsersOutdated()
+                && member.position(false, SourceMember.CALL_TIMEOUT).admitsLike(own)) {
+            return;
+        }
+        unusedUsersDue = Blocking.deadline(UNUSED_USERS_PAUSE);
+        boolean outdated = differ(member.authStatus(), own);
         reporter.update(report -> report.setUsersOutdated(outdated));
         if (outdated) {
             snapshots.fetch(member, snapshot -> changedUsers.set(snapshot.users()));

@@ -51,16 +51,17 @@ final class CopyWriter {
             Keyspace state = view.keyspaces().get(tenant.keyspace());
             this.residence = state.residence();
             this.last = new Revision(residence.getChangeRevision(), residence.getChangeSub());
-            this.anchor = firstChange(view, state);
+            this.anchor = firstChange(view, state.id(), state.revision());
         }
     }
 
-    private static Optional<KeyChange> firstChange(ReadView view, Keyspace state) {
+    /// Returns the first change of a revision, unless a compaction has removed it.
+    static Optional<KeyChange> firstChange(ReadView view, int keyspace, long revision) {
         List<KeyChange> found = new ArrayList<>();
         view.passChanges(
-                state.id(),
-                state.revision(),
-                state.revision(),
+                keyspace,
+                revision,
+                revision,
                 (at, key, record) -> {
                     found.add(PortableChanges.of(at, key, record).build());
                     return false;

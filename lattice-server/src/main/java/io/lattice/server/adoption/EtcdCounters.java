@@ -1,6 +1,8 @@
 package io.lattice.server.adoption;
 
 import com.google.common.primitives.Doubles;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,7 +23,7 @@ record EtcdCounters(String member, long calls, long streams) {
         String member = "";
         boolean counted = false;
         long calls = 0;
-        long streams = 0;
+        Map<String, Long> open = new HashMap<>();
         for (String line : page.lines().toList()) {
             Matcher sample = SAMPLE.matcher(line);
             Double value = sample.matches() ? Doubles.tryParse(sample.group(3)) : null;
@@ -38,10 +40,9 @@ record EtcdCounters(String member, long calls, long streams) {
                 }
                 case "grpc_server_started_total" -> {
                     counted = true;
-                    streams += LASTING.matcher(labels).find() ? value.longValue() : 0;
+                    count(open, labels, value.longValue());
                 }
-                case "grpc_server_handled_total" ->
-                        streams -= LASTING.matcher(labels).find() ? value.longValue() : 0;
+                case "grpc_server_handled_total" -> count(open, labels, -value.longValue());
                 default -> {}
             }
         }
@@ -49,6 +50,15 @@ record EtcdCounters(String member, long calls, long streams) {
             throw new SourceException(
                     "found a page without etcd's counters of calls; allowed etcd's /metrics");
         }
-        return new EtcdCounters(member, calls, streams);
+        // A page is no snapshot, so it may show more ended keepalives than started ones.
+        return new EtcdCounters(
+                member, calls, open.values().stream().mapToLong(count -> Math.max(0, count)).sum());
+    }
+
+    private static void count(Map<String, Long> open, String labels, long change) {
+        Matcher method = LASTING.matcher(labels);
+        if (method.find()) {
+            open.merge(method.group(1), change, Long::sum);
+        }
     }
 }

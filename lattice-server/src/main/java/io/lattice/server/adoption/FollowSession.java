@@ -110,7 +110,14 @@ final class FollowSession {
     private void follow(ChangeFeed feed) throws IOException, InterruptedException {
         List<Thread> helpers =
                 List.of(
-                        Thread.ofPlatform().name("lattice-adopt-verify").daemon().start(verifier),
+                        Thread.ofPlatform()
+                                .name("lattice-adopt-verify")
+                                .daemon()
+                                .start(verifier::followHashes),
+                        Thread.ofPlatform()
+                                .name("lattice-adopt-users")
+                                .daemon()
+                                .start(verifier::followUsers),
                         Thread.ofVirtual().name("lattice-adopt-bypass").start(bypass));
         try {
             while (!isSwitchDue()) {
@@ -157,6 +164,10 @@ final class FollowSession {
         }
         writer.boundary(revision, member.compactRevision(compactRevision));
         leases.complete(deadline);
+        if (feed.hasEnded()) {
+            // Only the watch shows that this is still the process whose history was checked.
+            throw new SourceException("the watch of %s has ended".formatted(member.endpoint()));
+        }
     }
 
     /// A snapshot also proves that etcd was not restored. Only a large etcd that was seen a moment ago is spared that.

@@ -2,7 +2,6 @@ package io.lattice.server.adoption;
 
 import com.google.common.collect.Lists;
 import io.lattice.proto.command.AdoptionStep;
-import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.HashComparison;
@@ -16,8 +15,8 @@ import java.time.Duration;
 import java.util.List;
 
 /// A leader's work between a switch and `lattice adopt finish`. It first does what would have prolonged the pause: it
-/// gives the leases their remaining times, and compares the hashes. It then checks that etcd stays fenced.
-/// One thread runs it.
+/// seals the fence, gives the leases their remaining times, and compares the hashes. It then checks that etcd stays
+/// fenced. One thread runs it.
 record FormerSource(AdoptedTenant tenant, SourceMember member, AdoptionReporter reporter) {
     private static final Duration CHECK_PAUSE = Duration.ofSeconds(5);
     private static final int LEASES_PER_STEP = 1_024;
@@ -28,15 +27,22 @@ record FormerSource(AdoptedTenant tenant, SourceMember member, AdoptionReporter 
         while (true) {
             SourceFence.requireUnchanged(member, done);
             if (!reporter.latest().getSettled()) {
+                if (isFenced()) {
+                    SourceFence.seal(member, done);
+                }
                 settle(done.getRevision());
             }
-            if (!SourceCluster.alarms(member.status()).contains(AlarmType.CORRUPT.name())) {
+            if (!isFenced()) {
                 throw new SourceException(
                         "etcd is no longer fenced; `lattice adopt finish` fences it again");
             }
             reporter.update(AdoptionReport.Builder::clearFailure);
             Thread.sleep(CHECK_PAUSE);
         }
+    }
+
+    private boolean isFenced() {
+        return SourceFence.count(member.status()) > 0;
     }
 
     private void settle(long revision) throws InterruptedException {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class HashComparer {
     private static final Logger LOG = LoggerFactory.getLogger(HashComparer.class);
 
-    private static final long SMALL_BYTES_MAX = 32 << 20;
+    static final long SMALL_BYTES_MAX = 32 << 20;
     private static final Duration POLL_PAUSE = Duration.ofMillis(50);
 
     private final AdoptedTenant tenant;

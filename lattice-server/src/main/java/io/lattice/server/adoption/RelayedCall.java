@@ -17,14 +17,18 @@ import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -38,8 +42,13 @@ import org.slf4j.LoggerFactory;
 final class RelayedCall {
     private static final Logger LOG = LoggerFactory.getLogger(RelayedCall.class);
 
-    /// How long a read or a keepalive waits for one member before it tries the next.
+    /// How long a keepalive waits for one member before it tries the next.
     private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(2);
+
+    /// How long etcd may take to name its position, and how long while following it fails.
+    private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Duration FAILING_POSITION_TIMEOUT = Duration.ofMillis(250);
 
     /// How long a compaction waits for the copy, which holds compactions back while the hashes are compared.
     private static final Duration COMPACTED_WAIT = Duration.ofSeconds(2);
@@ -90,33 +99,80 @@ final class RelayedCall {
         return links.apply(adoption);
     }
 
+    /// See [EtcdRelay#confirmUsers].
+    ///
+    /// @param own whether this cluster has begun the adoption, and may therefore call its etcd
+    void confirmUsers(AuthState users, boolean optional, boolean own) throws InterruptedException {
+        Keyspace state = state();
+        if (!state.isFollowing()) {
+            return;
+        }
+        Adoption adoption = state.residence().getAdoption();
+        AdoptionReport report = adoption.getReport();
+        if (report.getStopped() || !own) {
+            if (!optional) {
+                throw new RefusalException(Refusal.ADOPTING);
+            }
+            return;
+        }
+        if (report.getUsersOutdated()) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        SourceLink link = links.apply(adoption);
+        Deadline patience =
+                Blocking.deadline(
+                        report.getFailure().isEmpty()
+                                ? POSITION_TIMEOUT
+                                : FAILING_POSITION_TIMEOUT);
+        if (!link.await(link.ask(), patience)
+                .map(answer -> answer.position().admitsLike(users))
+                .orElse(optional)) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+    }
+
     /// Waits until the copy has every revision that etcd has now. The caller has passed a read index, which covers the
     /// writes after a switch.
     void awaitCurrent() throws InterruptedException {
-        while (state().isAdopting()) {
-            Keyspace before = state();
+        Keyspace before = state();
+        if (before.isAdopting()) {
             SourceLink link = link(before);
             requireFollowed(before);
-            SourceMember member = link.member(deadline);
-            long revision;
-            try {
-                revision = member.header(MEMBER_TIMEOUT).getRevision();
-            } catch (StatusRuntimeException e) {
-                LOG.debug("a read tries another member of etcd", e);
-                link.noteFailure(member);
-                continue;
-            }
-            if (revision < before.completeRevision()) {
-                // etcd was restored, and the leader is about to notice.
-                throw new RefusalException(Refusal.NOT_RELAYED);
-            }
-            awaitState(
-                    state ->
-                            !state.isAdopting()
-                                    || (!state.isIncomplete() && state.revision() >= revision),
-                    deadline);
-            return;
+            awaitRevision(confirm(before, link, link.ask()));
         }
+    }
+
+    private void awaitRevision(SourceLink.Answer answer) throws InterruptedException {
+        long revision = answer.position().revision();
+        awaitState(
+                state ->
+                        !state.isAdopting()
+                                || (!state.isIncomplete() && state.revision() >= revision),
+                deadline);
+    }
+
+    /// Returns etcd's answer if etcd has the copy's users and history. Otherwise it holds the call.
+    ///
+    /// @param before the copy's state from before etcd was asked
+    private SourceLink.Answer confirm(
+            Keyspace before, SourceLink link, Future<Optional<SourceLink.Answer>> asked)
+            throws InterruptedException {
+        // A short wait lets the repeated call notice a switch.
+        SourceLink.Answer answer =
+                link.await(asked, Blocking.deadline(POSITION_TIMEOUT).minimum(deadline))
+                        .orElseThrow(() -> new RefusalException(Refusal.FENCED));
+        if (answer.position().revision() < before.completeRevision()) {
+            // etcd was restored, and the leader is about to notice.
+            throw new RefusalException(Refusal.NOT_RELAYED);
+        }
+        if (!answer.position().admitsLike(before.auth())) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        if (!answer.connection().continuesCopy(deadline)) {
+            answer.connection().noteFailure();
+            throw new RefusalException(Refusal.FENCED);
+        }
+        return answer;
     }
 
     private void awaitState(Predicate<Keyspace> condition, Deadline until)
@@ -134,14 +190,25 @@ final class RelayedCall {
                         System.nanoTime() + until.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
-    /// Makes sure that etcd still decides, because this node may have missed a switch.
-    private Keyspace admit() throws InterruptedException {
+    /// Makes sure that etcd still decides, because this node may have missed a switch, and that the copy can check the
+    /// client's permissions. Returns the connection to use.
+    private RelayConnection admit(Keyspace before) throws InterruptedException {
         // A held call is repeated often, and needs no read index for that.
-        requireRelaying(state());
+        requireRelaying(before);
+        SourceLink link = link(before);
+        Future<Optional<SourceLink.Answer>> asked = link.ask();
         Blocking.catchUp(group, deadline);
-        Keyspace state = state();
-        requireRelaying(state);
-        return state;
+        SourceLink.Answer answer = confirm(before, link, asked);
+        if (before.auth().enabled()) {
+            // The permission to use a lease depends on its keys.
+            awaitRevision(answer);
+        }
+        Keyspace after = state();
+        requireRelaying(after);
+        if (!link(after).equals(link)) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        return answer.connection();
     }
 
     private static void requireRelaying(Keyspace state) {
@@ -172,15 +239,15 @@ final class RelayedCall {
             // Following would end for good if etcd compacted changes that the copy lacks.
             awaitCurrent();
         }
-        Keyspace admitted = admit();
-        SourceLink link = link(admitted);
+        Keyspace admitted = state();
+        RelayConnection connection = admit(admitted);
         RelayedWrite<?, ?> write = RelayedWrite.of(command);
         try (ReadView view = group.store().view()) {
             RelayedWrite.authorize(command, view);
         }
         boolean physical = command.getCompact().getPhysical();
         Message response =
-                send(link, write, physical ? Blocking.deadline(PHYSICAL_TIMEOUT) : deadline);
+                send(connection, write, physical ? Blocking.deadline(PHYSICAL_TIMEOUT) : deadline);
         if (command.hasCompact()) {
             long compacted = command.getCompact().getRevision();
             var _ =
@@ -215,30 +282,23 @@ final class RelayedCall {
     /// Has etcd answer a question that changes nothing.
     <Q, A> A ask(MethodDescriptor<Q, A> method, Q request, Runnable permit)
             throws InterruptedException {
-        SourceLink link = link(admit());
+        RelayConnection connection = admit(state());
         permit.run();
-        return send(link, method, request, deadline);
+        return send(connection, method, request, deadline);
     }
 
     /// Renews a lease in etcd, and returns its TTL. Returns empty if the tenant has switched.
-    OptionalLong renew(long lease) throws InterruptedException {
-        LeaseKeepAliveRequest request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        while (state().isAdopting()) {
-            SourceLink link = link(state());
-            OptionalLong ttl = OptionalLong.empty();
-            SourceMember member = link.member(deadline);
-            try {
-                ttl =
-                        OptionalLong.of(
-                                member.send(
-                                                LeaseGrpc.getLeaseKeepAliveMethod(),
-                                                request,
-                                                deadline.minimum(Blocking.deadline(MEMBER_TIMEOUT)))
-                                        .getTTL());
-            } catch (StatusRuntimeException e) {
-                LOG.debug("a keepalive tries another member of etcd", e);
-                link.noteFailure(member);
+    OptionalLong renew(long lease, Caller caller) throws InterruptedException {
+        for (Keyspace before = state(); before.isAdopting(); before = state()) {
+            if (deadline.isExpired()) {
+                throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
             }
+            SourceLink link = link(before);
+            AuthState users = before.auth();
+            OptionalLong ttl =
+                    link.await(link.ask(), memberDeadline())
+                            .map(answer -> renewOnce(link, answer, users, lease, caller))
+                            .orElse(OptionalLong.empty());
             // A fenced etcd still renews leases, so its response counts only before the switch.
             Blocking.catchUp(group, deadline);
             if (ttl.isPresent() && state().isAdopting()) {
@@ -248,14 +308,48 @@ final class RelayedCall {
         return OptionalLong.empty();
     }
 
-    private <Q, A extends Message> A send(SourceLink link, RelayedWrite<Q, A> write, Deadline until)
-            throws InterruptedException {
-        return send(link, write.method(), write.request(), until);
+    /// Returns empty if the member fails. A keepalive does not wait for changed users, because that would cost locks.
+    private OptionalLong renewOnce(
+            SourceLink link, SourceLink.Answer answer, AuthState users, long lease, Caller caller) {
+        try {
+            SourcePosition position = answer.position();
+            boolean permitted =
+                    !position.authEnabled()
+                            || position.admitsLike(users)
+                            || (users.enabled()
+                                    && link.hasKeptAccess(answer, users, caller.in(users).name()));
+            if (!permitted) {
+                throw new RefusalException(Refusal.PERMISSION_DENIED);
+            }
+            return OptionalLong.of(
+                    answer.member()
+                            .send(
+                                    LeaseGrpc.getLeaseKeepAliveMethod(),
+                                    LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
+                                    memberDeadline())
+                            .getTTL());
+        } catch (StatusRuntimeException e) {
+            LOG.debug("a keepalive tries another member of etcd", e);
+            answer.connection().noteFailure();
+            return OptionalLong.empty();
+        }
     }
 
-    private <Q, A> A send(SourceLink link, MethodDescriptor<Q, A> method, Q request, Deadline until)
-            throws InterruptedException {
-        SourceMember member = link.member(deadline);
+    private Deadline memberDeadline() {
+        return deadline.minimum(Blocking.deadline(MEMBER_TIMEOUT));
+    }
+
+    private static <Q, A extends Message> A send(
+            RelayConnection connection, RelayedWrite<Q, A> write, Deadline until) {
+        return send(connection, write.method(), write.request(), until);
+    }
+
+    private static <Q, A> A send(
+            RelayConnection connection, MethodDescriptor<Q, A> method, Q request, Deadline until) {
+        if (!connection.isOpen()) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        SourceMember member = connection.member();
         try {
             return member.send(method, request, until);
         } catch (StatusRuntimeException e) {
@@ -268,7 +362,7 @@ final class RelayedCall {
                 throw e.getStatus().asRuntimeException();
             }
             LOG.debug("a call that was relayed to {} has failed", member.endpoint(), e);
-            link.noteFailure(member);
+            connection.noteFailure();
             // The client would take a refusal of Lattice's credentials for one of its own.
             throw (unauthorized
                             ? ErrorMapper.status(Refusal.FENCED)

@@ -5,6 +5,7 @@ import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmResponse;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.SwitchAttempt;
 import org.slf4j.Logger;
@@ -20,6 +21,19 @@ final class SourceFence {
 
     static void raise(SourceMember member, long fence) {
         var _ = send(member, AlarmRequest.AlarmAction.ACTIVATE, fence);
+    }
+
+    /// Adds a second alarm to the fence of a committed switch. A copy of the cluster's directories from before the commit
+    /// would abort the attempt and lift its fence, but nothing in Lattice lifts this one.
+    static void seal(SourceMember member, SwitchAttempt done) {
+        raise(member, ~done.getFence());
+    }
+
+    /// Returns how many fences and other alarms CORRUPT a member has.
+    static long count(StatusResponse status) {
+        return status.getErrorsList().stream()
+                .filter(error -> error.contains(AlarmType.CORRUPT.name()))
+                .count();
     }
 
     /// Lifts one fence if it is raised, and leaves all other alarms alone.

@@ -4,15 +4,21 @@ import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.store.Adoption;
+import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,66 +31,117 @@ final class SourceLink implements AutoCloseable {
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration POLL_PAUSE = Duration.ofMillis(10);
 
+    /// The pause after refused credentials, because a login costs etcd much CPU time.
+    private static final Duration LOGIN_PAUSE = Duration.ofSeconds(1);
+
     /// After this time without a usable member, the files are read again and the connections are opened again.
     private static final Duration REOPEN_PAUSE = Duration.ofSeconds(4);
 
     private final AdoptionResources resources;
     private final Adoption adoption;
-    private final LongSupplier raftIndex;
-    private final ReentrantLock searching = new ReentrantLock();
-    private final AtomicReference<@Nullable SourceMember> current = new AtomicReference<>();
+    private final GroupHandle group;
+    private final int keyspace;
+    private final SharedQuestion<Optional<Answer>> positions = new SharedQuestion<>(this::askOnce);
+    private final KeptAccess keptAccess = new KeptAccess();
     private volatile @Nullable SourceCluster cluster;
+    private volatile boolean shutOut;
     private volatile boolean closed;
 
-    // Guarded by searching.
+    // Only the running round of positions uses these fields.
+    private final Map<SourceMember, RelayConnection> connections = new HashMap<>();
+    private @Nullable RelayConnection current;
     private int next = ThreadLocalRandom.current().nextInt(1 << 16);
     private Deadline reopening = Blocking.deadline(Duration.ZERO);
 
-    /// Creates the link.
-    ///
-    /// @param raftIndex supplies the index that etcd is known to have reached; a restored etcd has a lower one
-    SourceLink(AdoptionResources resources, Adoption adoption, LongSupplier raftIndex) {
-        this.raftIndex = raftIndex;
+    /// etcd's position, and the connection over which it came.
+    record Answer(RelayConnection connection, SourcePosition position) {
+        SourceMember member() {
+            return connection.member();
+        }
+    }
+
+    SourceLink(AdoptionResources resources, Adoption adoption, GroupHandle group, int keyspace) {
         this.resources = resources;
         this.adoption = adoption;
+        this.group = group;
+        this.keyspace = keyspace;
     }
 
-    /// Returns a connected member of the adoption's etcd.
+    /// Begins to ask for etcd's position. Concurrent calls share one request.
+    Future<Optional<Answer>> ask() {
+        return positions.ask();
+    }
+
+    /// Waits for the result of [#ask], and asks again until a member responds. Returns empty if none does in time.
     ///
-    /// @throws RefusalException if there is none in time
-    SourceMember member(Deadline deadline) throws InterruptedException {
-        while (!closed && !deadline.isExpired()) {
-            SourceMember known = current.get();
-            if (known != null && known.isConnected()) {
-                return known;
+    /// @throws RefusalException if etcd refuses Lattice's own credentials, which means that its users have changed
+    Optional<Answer> await(Future<Optional<Answer>> asked, Deadline deadline)
+            throws InterruptedException {
+        try {
+            for (Future<Optional<Answer>> round = asked; !closed; round = ask()) {
+                Optional<Answer> answer =
+                        round.get(
+                                deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
+                if (answer.isPresent()) {
+                    return answer;
+                }
             }
-            // A member that has reconnected is checked again.
-            current.compareAndSet(known, null);
-            if (!search()) {
-                Thread.sleep(POLL_PAUSE);
-            }
+        } catch (TimeoutException e) {
+            LOG.debug("no member of source {} has responded in time", adoption.getSource(), e);
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the request for etcd's position has failed", e);
         }
-        throw new RefusalException(Refusal.FENCED);
+        if (shutOut) {
+            throw new RefusalException(Refusal.FENCED);
+        }
+        return Optional.empty();
     }
 
-    /// Makes the next call choose another member.
-    void noteFailure(SourceMember member) {
-        current.compareAndSet(member, null);
+    /// Returns whether etcd still lets a user do all that the copy allows it.
+    boolean hasKeptAccess(Answer answer, AuthState copied, String user) {
+        return keptAccess.test(answer.member(), answer.position().authRevision(), copied, user);
     }
 
-    /// Tries each member once, unless another thread is doing that.
-    private boolean search() {
-        if (!searching.tryLock()) {
-            return false;
+    private Optional<Answer> askOnce() throws InterruptedException {
+        if (current == null || !current.isOpen() || current.takeFailure()) {
+            current = search();
         }
+        RelayConnection connection = current;
+        if (connection != null) {
+            try {
+                SourcePosition position =
+                        connection.member().position(group.auth(keyspace).enabled(), CHECK_TIMEOUT);
+                shutOut = false;
+                return Optional.of(new Answer(connection, position));
+            } catch (StatusRuntimeException e) {
+                noteRefusal(connection.member(), e);
+                current = null;
+            }
+        }
+        Thread.sleep(shutOut ? LOGIN_PAUSE : POLL_PAUSE);
+        return Optional.empty();
+    }
+
+    private void noteRefusal(SourceMember member, StatusRuntimeException failure) {
+        LOG.debug("no calls are relayed to {}", member.endpoint(), failure);
+        if (SourceMember.isUnauthorized(failure)) {
+            shutOut = true;
+        }
+    }
+
+    /// Tries each member once.
+    private @Nullable RelayConnection search() {
         try {
             List<SourceMember> members = open().members();
             for (int i = 0; i < members.size(); i++) {
                 SourceMember member = members.get(Math.floorMod(next++, members.size()));
-                if (member.isConnected() && serves(member)) {
-                    current.set(member);
+                if (!member.isConnected()) {
+                    continue;
+                }
+                RelayConnection connection = connectionTo(member);
+                if (serves(member)) {
                     reopening = Blocking.deadline(REOPEN_PAUSE);
-                    return true;
+                    return connection;
                 }
             }
             if (reopening.isExpired()) {
@@ -93,12 +150,17 @@ final class SourceLink implements AutoCloseable {
         } catch (IOException e) {
             LOG.debug("the files of source {} cannot be used", adoption.getSource(), e);
         } finally {
-            searching.unlock();
             if (closed) {
                 disconnect();
             }
         }
-        return false;
+        return null;
+    }
+
+    private RelayConnection connectionTo(SourceMember member) {
+        connections.values().removeIf(known -> !known.isOpen());
+        return connections.computeIfAbsent(
+                member, _ -> new RelayConnection(member, group, keyspace));
     }
 
     private SourceCluster open() throws IOException {
@@ -114,11 +176,13 @@ final class SourceLink implements AutoCloseable {
     private boolean serves(SourceMember member) {
         try {
             member.logIn(CHECK_TIMEOUT);
-            long reached = raftIndex.getAsLong();
+            // A restored etcd has a lower Raft index.
+            long reached =
+                    group.keyspace(keyspace).residence().getAdoption().getReport().getRaftIndex();
             return member.header(CHECK_TIMEOUT).getClusterId() == adoption.getClusterId()
                     && member.status().getRaftIndex() >= reached;
         } catch (StatusRuntimeException e) {
-            LOG.debug("no calls are relayed to {}", member.endpoint(), e);
+            noteRefusal(member, e);
             return false;
         }
     }
@@ -126,7 +190,6 @@ final class SourceLink implements AutoCloseable {
     private void disconnect() {
         SourceCluster known = cluster;
         cluster = null;
-        current.set(null);
         if (known != null) {
             known.close();
         }

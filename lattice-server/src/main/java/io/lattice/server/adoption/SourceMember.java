@@ -37,6 +37,7 @@ import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
@@ -65,7 +66,7 @@ import org.jspecify.annotations.Nullable;
 /// [StatusRuntimeException] that names the endpoint. Thread-safe.
 final class SourceMember implements AutoCloseable {
 
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
+    static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
 
     private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration CONNECT_POLL_PAUSE = Duration.ofMillis(5);
@@ -86,6 +87,12 @@ final class SourceMember implements AutoCloseable {
     /// The connection with the current token.
     private volatile Channel channel;
 
+    /// The connection with a token that etcd never issues. Such a call succeeds only while authentication is disabled.
+    private final Channel stranger;
+
+    /// Whether this member refuses an invalid token even while authentication is disabled, as early releases of 3.5 do.
+    private volatile boolean alwaysChecksTokens;
+
     /// Creates the connection, without connecting yet.
     ///
     /// @param label tells this connection's calls from other clients' in etcd's metrics
@@ -104,6 +111,14 @@ final class SourceMember implements AutoCloseable {
                         .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                         .build();
         this.channel = connection;
+        this.stranger = withToken("none");
+    }
+
+    private Channel withToken(String token) {
+        Metadata headers = new Metadata();
+        headers.put(TOKEN, token);
+        return ClientInterceptors.intercept(
+                connection, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     String endpoint() {
@@ -113,6 +128,11 @@ final class SourceMember implements AutoCloseable {
     /// Returns whether the connection is open, and starts to open it otherwise.
     boolean isConnected() {
         return connection.getState(true) == ConnectivityState.READY;
+    }
+
+    /// Runs a callback once, as soon as the connection is not open.
+    void onDisconnect(Runnable callback) {
+        connection.notifyWhenStateChanged(ConnectivityState.READY, callback);
     }
 
     /// Fails unless the connection is opened or refused in time. A call then gives the reason of a refusal.
@@ -136,18 +156,14 @@ final class SourceMember implements AutoCloseable {
             return;
         }
         try {
-            Metadata headers = new Metadata();
-            headers.put(
-                    TOKEN,
-                    ClientCalls.blockingUnaryCall(
-                                    connection,
-                                    AuthGrpc.getAuthenticateMethod(),
-                                    within(timeout),
-                                    login)
-                            .getToken());
             channel =
-                    ClientInterceptors.intercept(
-                            connection, MetadataUtils.newAttachHeadersInterceptor(headers));
+                    withToken(
+                            ClientCalls.blockingUnaryCall(
+                                            connection,
+                                            AuthGrpc.getAuthenticateMethod(),
+                                            within(timeout),
+                                            login)
+                                    .getToken());
         } catch (StatusRuntimeException e) {
             if (!is(e, Refusal.AUTH_NOT_ENABLED)) {
                 throw named(e);
@@ -183,6 +199,38 @@ final class SourceMember implements AutoCloseable {
 
     AuthStatusResponse authStatus() {
         return call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+    }
+
+    /// Returns the cluster's position. That costs etcd a read if it has authentication disabled, and otherwise a Raft entry.
+    ///
+    /// @param authExpected whether authentication is probably enabled
+    SourcePosition position(boolean authExpected, Duration timeout) {
+        boolean reads = !authExpected && !alwaysChecksTokens;
+        if (reads) {
+            try {
+                RangeResponse read =
+                        ClientCalls.blockingUnaryCall(
+                                stranger,
+                                KVGrpc.getRangeMethod(),
+                                within(timeout),
+                                probe().build());
+                return new SourcePosition(read.getHeader().getRevision(), false, 0);
+            } catch (StatusRuntimeException e) {
+                if (!is(e, Refusal.INVALID_TOKEN)) {
+                    throw named(e);
+                }
+            }
+        }
+        AuthStatusResponse auth =
+                call(
+                        AuthGrpc.getAuthStatusMethod(),
+                        AuthStatusRequest.getDefaultInstance(),
+                        timeout);
+        if (reads && !auth.getEnabled()) {
+            alwaysChecksTokens = true;
+        }
+        return new SourcePosition(
+                auth.getHeader().getRevision(), auth.getEnabled(), auth.getAuthRevision());
     }
 
     /// Returns the cluster's current revision, linearizably.

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/// Fetches etcd's snapshots, and limits the share of its time that etcd spends on them. One thread at a time uses it.
+/// Fetches etcd's snapshots, and limits the share of its time that etcd spends on them. Thread-safe.
 final class SourceSnapshots {
 
     private static final Duration PAUSE_MIN = Duration.ofSeconds(5);

@@ -76,6 +76,10 @@ final class Switchover {
             try {
                 LOG.info("tenant {} switches: fencing etcd", tenant.name());
                 SourceFence.raise(member, attempt.getFence());
+                if (SourceFence.count(member.status()) > 1) {
+                    throw new SourceException(
+                            "etcd has another alarm CORRUPT, such as the fence of another copy");
+                }
                 long revision = member.revision();
                 LOG.info(
                         "tenant {} switches: completing the copy up to revision {}",

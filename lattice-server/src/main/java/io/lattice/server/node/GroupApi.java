@@ -8,6 +8,7 @@ import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Authentication;
+import io.lattice.gateway.auth.FollowedUsers;
 import io.lattice.gateway.inspect.InspectService;
 import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.kv.KvService;
@@ -148,7 +149,8 @@ final class GroupApi {
                         new ClientApiVersion(),
                         requireLeader,
                         authentication.gate(),
-                        fence);
+                        fence,
+                        new FollowedUsers(raft, relay, TenantFence::repairs));
         List<ServerInterceptor> beforeData = List.of(arriving, corruptMember, new SpaceGate(space));
         return Stream.concat(dataServices().map(behind(beforeData)), clusterServices(space))
                 .map(behind(beforeAll))

@@ -14,6 +14,7 @@ import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
+import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.time.Duration;
 import java.util.Collections;
@@ -148,6 +149,9 @@ public final class TenantLifecycle {
             throws InterruptedException {
         String name = found.name();
         requireUnused(name, seen);
+        if (!seen.getErasing()) {
+            requireNoFence(name, found.residence(seen.getGroup()));
+        }
         Whereabouts where = catalog.locate(seen, found);
         if (!where.foreign().isEmpty()) {
             throw where.refusal();
@@ -226,6 +230,9 @@ public final class TenantLifecycle {
             if (group.equals(known.getGroup()) || !catalog.locate(known, found).isInPlace()) {
                 requireDispensable(name, defaultTenant);
                 requireUnused(name, known);
+                if (group.equals(known.getGroup())) {
+                    requireNoFence(name, residence);
+                }
                 response.setBackupWarning(
                         new ErasureBackup(catalog, groups, erasures, name, group).saveLast());
             }
@@ -255,6 +262,19 @@ public final class TenantLifecycle {
                             .formatted(name));
         }
         requireNotMoving(name, document);
+    }
+
+    /// Only the tenant knows why its etcd is fenced, so it must not vanish before that is settled.
+    private static void requireNoFence(String name, Residence residence) {
+        SwitchAttempt.Stage stage = residence.getAdoption().getAttempt().getStage();
+        if (stage != SwitchAttempt.Stage.NONE) {
+            boolean done = stage == SwitchAttempt.Stage.DONE;
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the tenant %s, which %s fenced its etcd; allowed one after `lattice adopt %s`"
+                            .formatted(
+                                    name, done ? "has" : "may have", done ? "finish" : "cancel"));
+        }
     }
 
     private static void requireNotMoving(String name, TenantDocument document) {

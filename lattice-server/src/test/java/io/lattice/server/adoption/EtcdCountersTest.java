@@ -26,6 +26,19 @@ class EtcdCountersTest {
     }
 
     @Test
+    void keepalivesThatEndWhileThePageIsWrittenHideNoWatch() throws SourceException {
+        String page =
+                """
+                etcd_server_id{server_id="8e9e"} 1
+                grpc_server_started_total{grpc_method="LeaseKeepAlive"} 100
+                grpc_server_started_total{grpc_method="Watch"} 2
+                grpc_server_handled_total{grpc_code="OK",grpc_method="LeaseKeepAlive"} 103
+                """;
+
+        assertThat(EtcdCounters.parse(page, "lattice-7").streams()).isEqualTo(2);
+    }
+
+    @Test
     void anotherPageIsNotTakenForAnIdleEtcd() {
         assertThatThrownBy(() -> EtcdCounters.parse("<html>Welcome</html>", "lattice-7"))
                 .hasMessageContaining("allowed etcd's /metrics");

@@ -31,7 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class InterceptorOrderTest {
     private static final String OF_PORT = "AuditLog TenantAdmission LoadMeter CallLimits";
     private static final String OF_GROUP =
-            OF_PORT + " LearnerCalls ClientApiVersion RequireLeader AuthGate TenantFence";
+            OF_PORT
+                    + " LearnerCalls ClientApiVersion RequireLeader AuthGate TenantFence FollowedUsers";
     private static final String OF_DATA = OF_GROUP + " ArrivingTenants CorruptMember SpaceGate";
 
     private static LatticeNode node;
