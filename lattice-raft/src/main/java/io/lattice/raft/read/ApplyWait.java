@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -47,18 +47,27 @@ public final class ApplyWait {
     }
 
     /// Blocks until a condition on the applied state holds, and returns false if the deadline comes first.
+    ///
+    /// The apply thread tests the condition, so it must be quick. Waking every waiter for every entry would slow a node
+    /// down the more it lags.
     boolean awaitState(BooleanSupplier condition, long deadlineNanos) throws InterruptedException {
-        Semaphore woken = new Semaphore(0);
-        while (true) {
-            long seen = applied;
-            if (condition.getAsBoolean()) {
-                return true;
-            }
-            await(seen + 1, deadlineNanos, woken::release, _ -> {});
-            if (!woken.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-                    || System.nanoTime() - deadlineNanos >= 0) {
-                return condition.getAsBoolean();
-            }
+        CountDownLatch held = new CountDownLatch(1);
+        testAfterEachEntry(condition, deadlineNanos, held);
+        return held.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+                || condition.getAsBoolean();
+    }
+
+    private void testAfterEachEntry(
+            BooleanSupplier condition, long deadlineNanos, CountDownLatch held) {
+        long seen = applied;
+        if (condition.getAsBoolean()) {
+            held.countDown();
+        } else if (System.nanoTime() - deadlineNanos < 0) {
+            await(
+                    seen + 1,
+                    deadlineNanos,
+                    () -> testAfterEachEntry(condition, deadlineNanos, held),
+                    _ -> {});
         }
     }
 

@@ -482,7 +482,8 @@ public final class ReadIndex {
     }
 
     /// Blocks until a condition on this node's applied state holds, and returns false if the deadline comes first.
-    /// The condition is tested after each log entry. No read index is involved.
+    /// The apply thread tests the condition after each log entry, so it must be quick and must not throw.
+    /// No read index is involved.
     public boolean awaitState(BooleanSupplier condition, long deadlineNanos)
             throws InterruptedException {
         return applyWait.awaitState(condition, deadlineNanos);

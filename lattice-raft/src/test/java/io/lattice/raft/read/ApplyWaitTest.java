@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class ApplyWaitTest {
@@ -22,6 +24,24 @@ class ApplyWaitTest {
                 deadlineNanos,
                 () -> events.add(name),
                 failure -> events.add(name + " " + failure));
+    }
+
+    @Test
+    void aStateThatHoldsForOneEntryReleasesItsWaiter() throws Exception {
+        AtomicInteger state = new AtomicInteger();
+        long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        FutureTask<Boolean> waiter =
+                new FutureTask<>(() -> applyWait.awaitState(() -> state.get() == 2, deadlineNanos));
+        Thread thread = Thread.ofPlatform().daemon().start(waiter);
+        Awaitility.await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+
+        for (int index = 1; index <= 3; index++) {
+            state.set(index);
+            applyWait.advance(index);
+        }
+
+        assertThat(waiter.get()).isTrue();
+        assertThat(applyWait.awaitState(() -> state.get() == 2, System.nanoTime())).isFalse();
     }
 
     @Test
