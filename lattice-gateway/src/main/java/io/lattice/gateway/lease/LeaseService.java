@@ -240,7 +240,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return (id, answer) -> {
             if (isRelayed(route.keyspace())) {
                 relay.renew(
-                        route.keyspace(),
+                        route,
                         id,
                         caller,
                         answer::renewed,

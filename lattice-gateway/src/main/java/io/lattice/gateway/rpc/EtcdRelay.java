@@ -3,6 +3,7 @@ package io.lattice.gateway.rpc;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.admission.Route;
 import io.lattice.proto.command.Command;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
@@ -46,7 +47,7 @@ public interface EtcdRelay {
     /// @param renewed receives the TTL, or 0 if etcd has no such lease
     /// @param switched runs instead if the tenant has switched, and must renew the lease itself
     void renew(
-            int keyspace,
+            Route route,
             long lease,
             Caller caller,
             LongConsumer renewed,

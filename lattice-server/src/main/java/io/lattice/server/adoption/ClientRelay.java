@@ -6,6 +6,7 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.admission.PerKeyspace;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.CommandResponder;
@@ -150,17 +151,19 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
 
     @Override
     public void renew(
-            int keyspace,
+            Route route,
             long lease,
             Caller caller,
             LongConsumer renewed,
             Runnable switched,
             Consumer<ProposalFailure> failed) {
-        used.add(keyspace);
+        used.add(route.keyspace());
         start(
-                keyspace,
+                route.keyspace(),
                 _ -> failed.accept(ProposalFailure.TIMED_OUT),
-                (call, _) -> call.renew(lease, caller).ifPresentOrElse(renewed, switched));
+                (call, _) ->
+                        call.renew(lease, route.epoch(), caller)
+                                .ifPresentOrElse(renewed, switched));
     }
 
     private void startLimited(int keyspace, int values, Reply<?> reply, Work work) {

@@ -288,15 +288,20 @@ final class RelayedCall {
     }
 
     /// Renews a lease in etcd, and returns its TTL. Returns empty if the tenant has switched.
-    OptionalLong renew(long lease, Caller caller) throws InterruptedException {
+    OptionalLong renew(long lease, long routingEpoch, Caller caller) throws InterruptedException {
         for (Keyspace before = state(); before.isAdopting(); before = state()) {
             if (deadline.isExpired()) {
                 throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
             }
             SourceLink link = link(before);
             AuthState users = before.auth();
+            Future<Optional<SourceLink.Answer>> asked = link.ask();
+            Blocking.catchUp(group, deadline);
+            if (!state().admits(routingEpoch)) {
+                throw new RefusalException(Refusal.FENCED);
+            }
             OptionalLong ttl =
-                    link.await(link.ask(), memberDeadline())
+                    link.await(asked, memberDeadline())
                             .map(answer -> renewOnce(link, answer, users, lease, caller))
                             .orElse(OptionalLong.empty());
             // A fenced etcd still renews leases, so its response counts only before the switch.

@@ -82,6 +82,10 @@ record RelayedWrite<Q, A extends Message>(MethodDescriptor<Q, A> method, Q reque
     /// @throws RefusalException if the user may not make this write
     static void authorize(Command command, ReadView view) {
         int keyspace = command.getKeyspace();
+        if (!view.keyspaces().get(keyspace).admits(command.getRoutingEpoch())) {
+            // This node may have missed the revocation of the client's certificate.
+            throw new RefusalException(Refusal.FENCED);
+        }
         Refusal refusal =
                 new Permissions(view.auth(keyspace), Requester.of(command))
                         .command(command, new LeaseReader(view, keyspace)::allWithin);

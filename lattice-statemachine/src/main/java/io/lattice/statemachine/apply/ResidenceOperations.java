@@ -37,10 +37,9 @@ final class ResidenceOperations {
 
     /// Returns [Refusal#FENCED] if the group must not apply a tenant's command, or else null.
     static @Nullable Refusal fence(Keyspace keyspace, Command command) {
-        boolean open =
-                (keyspace.isServing() || keyspace.isArriving())
-                        && command.getRoutingEpoch() >= keyspace.residence().getSince();
-        return open || command.hasResidenceStep() ? null : Refusal.FENCED;
+        return keyspace.admits(command.getRoutingEpoch()) || command.hasResidenceStep()
+                ? null
+                : Refusal.FENCED;
     }
 
     Outcome apply(EntryBatch batch, int keyspace, ResidenceStep step) {

@@ -122,6 +122,11 @@ public record Keyspace(
         return isResident() && residence.getSince() >= epoch;
     }
 
+    /// Returns whether the fence lets a command pass that was routed by an epoch.
+    public boolean admits(long routingEpoch) {
+        return (isServing() || isArriving()) && routingEpoch >= residence.getSince();
+    }
+
     /// Returns whether the group applies the tenant's commands.
     public boolean isServing() {
         return residence.getState() == Residence.State.SERVING;
