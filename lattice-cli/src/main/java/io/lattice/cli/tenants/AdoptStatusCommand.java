@@ -84,7 +84,7 @@ final class AdoptStatusCommand extends ClusterCommand {
         }
         if (adoption.getRelayedSecond() > 0) {
             out.printf(
-                    "Relay:   last used to write at about %s%n",
+                    "Relay:   last asked to write or to renew a lease at about %s%n",
                     Moments.format(adoption.getRelayedSecond()));
         }
         if (report.getCurrentSecond() > 0 && attempt.getStage() != SwitchAttempt.Stage.DONE) {

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -149,7 +150,8 @@ class ChangedUsersTest {
     }
 
     @Test
-    void onlyRootReadsTheCopyWhileEtcdCannotConfirmItsUsers() {
+    void onlyRootReadsTheCopyWhileEtcdCannotConfirmItsUsers(@TempDir Path folder)
+            throws IOException {
         Trial trial =
                 follow(
                         "away",
@@ -159,14 +161,19 @@ class ChangedUsersTest {
                         "auth enable");
         var app = KVGrpc.newBlockingStub(trial.as("app", "one", 0));
         assertThat(app.range(LOCAL_READ).getCount()).isEqualTo(1);
+        var root = KVGrpc.newBlockingStub(trial.as("root", "secret", 0));
+        Path snapshot = folder.resolve("etcd.db");
+        trial.etcdctl("snapshot", "save", snapshot.toString());
+        var _ = app.put(Trial.put("k", 1).build());
 
-        trial.etcd().kill(0);
-
+        trial.etcd().pause(0);
         assertThatThrownBy(() -> app.range(LOCAL_READ)).hasMessageContaining("cannot relay calls");
-        assertThat(
-                        KVGrpc.newBlockingStub(trial.as("root", "secret", 0))
-                                .range(LOCAL_READ)
-                                .getCount())
-                .isEqualTo(1);
+        assertThat(root.range(LOCAL_READ).getCount()).isEqualTo(1);
+
+        trial.restoreEtcd(snapshot);
+        trial.awaitProblem("etcd was restored");
+        assertThatThrownBy(() -> app.range(LOCAL_READ))
+                .hasMessageContaining("only root may read the copy");
+        assertThat(root.range(LOCAL_READ).getCount()).isEqualTo(1);
     }
 }

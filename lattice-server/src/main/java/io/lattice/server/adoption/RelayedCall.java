@@ -111,7 +111,10 @@ final class RelayedCall {
         AdoptionReport report = adoption.getReport();
         if (report.getStopped() || !own) {
             if (!optional) {
-                throw new RefusalException(Refusal.ADOPTING);
+                throw Status.FAILED_PRECONDITION
+                        .withDescription(
+                                "lattice: the tenant has stopped following its etcd, which may have other users by now: only root may read the copy; see `lattice adopt status`")
+                        .asRuntimeException();
             }
             return;
         }
