@@ -12,7 +12,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.cp.client.CallFailures;
@@ -56,8 +55,6 @@ import java.io.OutputStream;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -299,20 +296,17 @@ final class SourceMember implements AutoCloseable {
     }
 
     void snapshot(OutputStream out) throws IOException, InterruptedException {
-        BlockingClientCall<?, SnapshotResponse> call =
-                ClientCalls.blockingV2ServerStreamingCall(
+        try (ResponseStream<SnapshotResponse> call =
+                new ResponseStream<>(
                         channel,
                         MaintenanceGrpc.getSnapshotMethod(),
                         within(SNAPSHOT_TIMEOUT),
-                        SnapshotRequest.getDefaultInstance());
-        try {
-            for (SnapshotResponse part = call.read(); part != null; part = call.read()) {
+                        SnapshotRequest.getDefaultInstance())) {
+            for (SnapshotResponse part = call.next(); part != null; part = call.next()) {
                 part.getBlob().writeTo(out);
             }
         } catch (StatusException e) {
             throw named(e);
-        } finally {
-            call.cancel("the snapshot is no longer read", null);
         }
     }
 
@@ -330,34 +324,29 @@ final class SourceMember implements AutoCloseable {
 
     /// One watch on a stream of its own. One thread reads it, and any thread may close it.
     final class Watch implements AutoCloseable {
-        private final BlockingClientCall<WatchRequest, WatchResponse> call;
+        private final ResponseStream<WatchResponse> call;
 
         private Watch(WatchCreateRequest.Builder create, CallOptions options)
                 throws InterruptedException {
             call =
-                    ClientCalls.blockingBidiStreamingCall(
-                            channel, WatchGrpc.getWatchMethod(), options);
-            try {
-                var _ =
-                        call.write(
-                                WatchRequest.newBuilder()
-                                        .setCreateRequest(create.setKey(LOWEST_KEY))
-                                        .build(),
-                                CALL_TIMEOUT.toSeconds(),
-                                TimeUnit.SECONDS);
-                var _ = checked(call.read(CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-            } catch (StatusException e) {
-                throw named(e);
-            } catch (TimeoutException e) {
+                    new ResponseStream<>(
+                            channel,
+                            WatchGrpc.getWatchMethod(),
+                            options,
+                            WatchRequest.newBuilder()
+                                    .setCreateRequest(create.setKey(LOWEST_KEY))
+                                    .build());
+            if (!call.awaitNext(Blocking.deadline(CALL_TIMEOUT))) {
                 close();
-                throw named(Status.DEADLINE_EXCEEDED.withCause(e).asException());
+                throw named(Status.DEADLINE_EXCEEDED.asException());
             }
+            var _ = next();
         }
 
         /// Waits for the next response, which may name a compaction that has ended the watch.
         WatchResponse next() throws InterruptedException {
             try {
-                return checked(call.read());
+                return checked(call.next());
             } catch (StatusException e) {
                 throw named(e);
             }
@@ -380,7 +369,7 @@ final class SourceMember implements AutoCloseable {
 
         @Override
         public void close() {
-            call.cancel("the watch is no longer read", null);
+            call.close();
         }
     }
 
