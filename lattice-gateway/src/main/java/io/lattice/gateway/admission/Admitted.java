@@ -115,9 +115,10 @@ public final class Admitted {
         return tenant;
     }
 
-    /// Returns whether a listed administrator makes this call to maintain the tenant.
-    public boolean maintains() {
-        return maintenance;
+    /// Returns whether this thread handles a call with which a listed administrator maintains a tenant.
+    public static boolean isMaintenance() {
+        Admitted admitted = ifAny();
+        return admitted != null && admitted.maintenance;
     }
 
     /// Returns whether a listed administrator looks after a customer. The default tenant is the

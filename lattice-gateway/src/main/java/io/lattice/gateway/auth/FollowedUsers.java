@@ -56,13 +56,9 @@ public final class FollowedUsers implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         Keyspace state = group.keyspace(Tenant.current().keyspace());
         ServerCall.Listener<Q> service = next.startCall(call, headers);
-        if (!state.isFollowing()) {
-            return service;
-        }
-        Admitted admitted = Admitted.ifAny();
-        return admitted != null && admitted.maintains()
-                ? service
-                : new Listener<>(service, call, state);
+        return state.isFollowing() && !Admitted.isMaintenance()
+                ? new Listener<>(service, call, state)
+                : service;
     }
 
     /// The frequent requests that the relay serves are left out, because it confirms the users in the same round trip.

@@ -6,6 +6,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.store.AdoptionReport;
@@ -76,7 +77,8 @@ public final class ArrivingTenants implements ServerInterceptor {
                 LeaseGrpc.getLeaseKeepAliveMethod()
                         .getFullMethodName()
                         .equals(method.getFullMethodName());
-        return report.getUsersOutdated() && !report.getStopped() && !renews ? Refusal.FENCED : null;
+        boolean outdated = report.getUsersOutdated() && !report.getStopped();
+        return outdated && !renews && !Admitted.isMaintenance() ? Refusal.FENCED : null;
     }
 
     /// Returns whether a tenant that has followed an etcd was stopped or cancelled.

@@ -18,6 +18,8 @@ import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.inspect.BrowseRequest;
+import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.store.HashComparison;
 import java.io.IOException;
 import java.io.InputStream;
@@ -338,7 +340,7 @@ class AdoptionFaultsTest {
     }
 
     @Test
-    void withTlsOnlyAListedAdministratorMayStart() throws IOException {
+    void withTlsOnlyAListedAdministratorMayStartAndInspectsEvenAClosedCopy() throws IOException {
         TestCluster etcd = clusters.plain("open-etcd", new EtcdKind(true), 1);
         Trial trial =
                 new Trial(
@@ -353,5 +355,18 @@ class AdoptionFaultsTest {
 
         assertThat(trial.await("the copy is verified", AdoptionStatus::getVerified).getTenant())
                 .isEqualTo("default");
+
+        trial.etcdctl("put", "k", "v");
+        trial.await("the key is copied", status -> status.getRevision() == 2);
+        trial.etcdctl("user", "add", "root:secret");
+        trial.etcdctl("user", "grant-role", "root", "root");
+        trial.etcdctl("auth", "enable");
+        trial.awaitProblem("the role root");
+
+        assertThat(
+                        InspectGrpc.newBlockingStub(trial.lattice().client(0).channel())
+                                .browse(BrowseRequest.getDefaultInstance())
+                                .getEntriesList())
+                .hasSize(1);
     }
 }

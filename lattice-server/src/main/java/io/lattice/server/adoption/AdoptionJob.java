@@ -21,6 +21,9 @@ final class AdoptionJob implements Runnable {
     private static final Duration PAUSE_MIN = Duration.ofMillis(250);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
 
+    /// The longest pause after refused credentials. Relayed clients wait until the replaced files are read.
+    private static final Duration LOGIN_PAUSE_MAX = Duration.ofSeconds(2);
+
     /// The pause while a limit is too low. The restart that raises the limit ends it.
     private static final Duration LIMIT_PAUSE = Duration.ofMinutes(10);
 
@@ -69,7 +72,8 @@ final class AdoptionJob implements Runnable {
             report(e);
             abortSwitch(e);
             boolean hasWorked = System.nanoTime() - began > PAUSE_MAX.toNanos();
-            pause = hasWorked ? PAUSE_MIN : Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
+            Duration longest = SourceMember.isUnauthorized(e) ? LOGIN_PAUSE_MAX : PAUSE_MAX;
+            pause = hasWorked ? PAUSE_MIN : Comparators.min(pause.multipliedBy(2), longest);
             Thread.sleep(
                     SourceException.remedyOf(e) == SourceException.Remedy.CONFIGURE
                             ? LIMIT_PAUSE
