@@ -271,9 +271,11 @@ public final class TenantLifecycle {
             boolean done = stage == SwitchAttempt.Stage.DONE;
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which %s fenced its etcd; allowed one after `lattice adopt %s`"
+                    "found the tenant %s, which %s fenced its etcd; allowed one after %s"
                             .formatted(
-                                    name, done ? "has" : "may have", done ? "finish" : "cancel"));
+                                    name,
+                                    done ? "has" : "may have",
+                                    done ? "`lattice adopt finish`" : "`lattice adopt cancel`"));
         }
     }
 
