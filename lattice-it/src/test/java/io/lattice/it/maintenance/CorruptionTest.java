@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CorruptionTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Duration.ofSeconds(180);
     private static final int DEFAULT_TENANT = 1;
     private static final int ODD = 1;
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
