@@ -25,8 +25,8 @@ build-arm64: ## the packages for ARM64 in dist/arm64, built on an x86_64 machine
 test: ## run the short tests and one failover (without root, it names the tests that it leaves out)
 	@scripts/test
 
-test-faults: ## run the long fault and comparison tests, a short robustness run and some fuzzing (as root)
-	@scripts/test --faults
+test-faults: ## run the long fault and comparison tests, a short robustness run and some fuzzing (as root; ARGS="core" for one part)
+	@scripts/test --faults $(ARGS)
 
 robustness: ## faults at random on a real cluster, checked by what its clients saw (ARGS="--rounds N --seed S")
 	@scripts/robustness $(ARGS)

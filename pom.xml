@@ -77,6 +77,8 @@
     <surefire.version>3.6.1</surefire.version>
     <!-- How many test processes run at a time: one more than processors on a small machine, since tests wait a lot. -->
     <forkCount>3</forkCount>
+    <!-- The same on every machine, and the longest classes aren't the last ones. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- RocksDB and netty load native code; netty and protobuf use Unsafe. The server runs with the same flags. -->
     <lattice.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError</lattice.jvm.flags>
     <!-- Tests are over before the second compiler pays off. The serial collector would hold up the nodes in a test
@@ -374,8 +376,6 @@
           <version>${surefire.version}</version>
           <configuration>
             <argLine>${lattice.jvm.flags} ${lattice.test.flags}</argLine>
-            <!-- The same on every machine, and the longest classes aren't the last ones. -->
-            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <environmentVariables>
               <!-- Else RocksDB starts a shell in each process to find out which C library this machine has. -->

@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     # The tests run as root, install Debian packages, and create network and mount namespaces.
     container:
       image: debian:trixie
@@ -44,4 +44,4 @@ jobs:
       - name: Run the linters and all tests
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run
+          .ci/run --all
