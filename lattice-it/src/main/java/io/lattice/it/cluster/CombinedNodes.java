@@ -45,6 +45,8 @@ public record CombinedNodes(LatticeKind lattice) implements ServerKind {
         }
         List<String> command = new ArrayList<>(first.subList(0, program));
         command.replaceAll(option -> option.startsWith(HEAP) ? HEAP + "1g" : option);
+        // A serial collection of this heap can take longer than an election timeout.
+        command.set(command.indexOf("-XX:+UseSerialGC"), "-XX:+UseG1GC");
         int classPath = command.indexOf("-cp") + 1;
         Path harness = Tools.root().resolve("lattice-it/target/classes");
         // Append it: a class cache is valid only for a class path that starts with the cached one.

@@ -12,6 +12,7 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.HashRequest;
+import io.lattice.proto.etcdserverpb.MoveLeaderRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.statemachine.storage.Family;
@@ -66,6 +67,9 @@ class CorruptionTest {
 
         // The leader finds it.
         lattice.startNode(ODD);
+        if (large) {
+            restartComparison(lattice);
+        }
         Await.until(
                 "the alarm is raised", LIMIT, () -> !alarms(lattice).isEmpty(), lattice::logTails);
         // Go's protobuf prints one space or two, by the hash of the program.
@@ -111,6 +115,18 @@ class CorruptionTest {
                 .isEqualTo(lattice.client(0).hashKv(0).getHash());
         assertThat(hash(lattice, ODD)).isEqualTo(hash(lattice, 0));
         lattice.close();
+    }
+
+    /// The leader may have passed the damaged key while its member was down, and a round over a large store takes
+    /// minutes. Another leader begins at the first key.
+    private static void restartComparison(TestCluster lattice) {
+        Await.until("it takes calls", LIMIT, () -> memberId(lattice) != 0, lattice::logTails);
+        int leader = lattice.awaitLeader();
+        long next = lattice.client(leader == 0 ? 2 : 0).status().getHeader().getMemberId();
+        var _ =
+                lattice.client(leader)
+                        .maintenance(30)
+                        .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(next).build());
     }
 
     private static Etcdctl etcdctl(TestCluster lattice) {
