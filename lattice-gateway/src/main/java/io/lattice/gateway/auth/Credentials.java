@@ -157,6 +157,11 @@ public final class Credentials implements Caller {
         return requester;
     }
 
+    @Override
+    public boolean isCertified() {
+        return token == null && commonName != null;
+    }
+
     /// Reports the caller to the audit log before the first request of a stream.
     void introduce(AuthState auth) {
         if (auth.enabled()) {

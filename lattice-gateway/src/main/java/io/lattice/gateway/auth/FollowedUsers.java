@@ -62,6 +62,7 @@ public final class FollowedUsers implements ServerInterceptor {
     }
 
     /// The frequent requests that the relay serves are left out, because it confirms the users in the same round trip.
+    /// Its other requests are not, because only [AuthGate] may have checked their caller, and against earlier users.
     private boolean needsConfirmation(String method, Object request, AuthState users) {
         return switch (request) {
             case PutRequest _, DeleteRangeRequest _, LeaseKeepAliveRequest _ -> false;

@@ -25,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -125,6 +126,16 @@ public final class Blocking {
                                 current.completeExceptionally(
                                         ErrorMapper.status(failure).asRuntimeException()));
         var _ = await(current, deadline);
+    }
+
+    /// Waits until this node's state meets a condition, and returns whether it has done so in time.
+    public static boolean awaitState(
+            GroupHandle group, BooleanSupplier condition, Deadline deadline)
+            throws InterruptedException {
+        return group.readIndex()
+                .awaitState(
+                        condition,
+                        System.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
     /// Returns the deadline of something that begins now.

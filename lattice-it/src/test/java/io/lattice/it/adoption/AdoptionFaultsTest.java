@@ -188,6 +188,51 @@ class AdoptionFaultsTest {
         requireStopped(trial, "found the compact revision 8; allowed 6 or less", 6);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd-3.5", "etcd"})
+    void aLargeEtcdCostsASnapshotOnlyIfItsMemberHasRestarted(String program) {
+        TestCluster etcd = clusters.plain("restarts-" + program, new EtcdKind(true, 0, program), 3);
+        TestCluster lattice =
+                clusters.plain(
+                        "restarts-copy-" + program,
+                        new LatticeKind(Trial.source("prod", etcd.endpoints()).replace("1s", "1h")),
+                        1);
+        Trial trial = new Trial(etcd, lattice, "default");
+        write(trial, 36, 1 << 20);
+        trial.start("prod");
+        Instant settled = Instant.now().plusSeconds(3);
+        String followed =
+                trial.await(
+                                "the members are known to be older than the copy",
+                                status ->
+                                        status.getVerified()
+                                                && status.getAdoption()
+                                                                .getReport()
+                                                                .getCurrentSecond()
+                                                        > settled.getEpochSecond())
+                        .getAdoption()
+                        .getReport()
+                        .getEndpoint();
+
+        etcd.kill(List.of(etcd.endpoints().split(",")).indexOf(followed));
+        awaitRelayedWrite(lattice);
+        assertThat(lattice.process(0).logText()).containsOnlyOnce("copies a snapshot");
+
+        etcd.killAll();
+        etcd.startAll();
+        awaitRelayedWrite(lattice);
+        assertThat(lattice.process(0).logText())
+                .containsSubsequence("copies a snapshot", "copies a snapshot");
+    }
+
+    private static void awaitRelayedWrite(TestCluster lattice) {
+        Await.until(
+                "a write is relayed",
+                Trial.LIMIT,
+                () -> lattice.client(0).kv(30).put(Trial.put("k", 1).build()).hasHeader(),
+                lattice::logTails);
+    }
+
     private static void requireStopped(Trial trial, String words, long revision) {
         trial.awaitProblem(words);
         assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.STOPPED);

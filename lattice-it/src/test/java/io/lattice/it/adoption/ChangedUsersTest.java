@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.lattice.cp.client.Channels;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -12,6 +14,7 @@ import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AuthEnableRequest;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
@@ -20,6 +23,7 @@ import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -53,6 +57,10 @@ class ChangedUsersTest {
                                         Trial.tenant("copy") + Trial.secureSource("prod", etcd)),
                                 1),
                         "copy");
+        return start(trial, commands);
+    }
+
+    private static Trial start(Trial trial, String... commands) {
         Stream.concat(
                         Stream.of(
                                 "put k v",
@@ -114,39 +122,82 @@ class ChangedUsersTest {
         assertThat(trial.etcd().client(0).revision()).isEqualTo(2);
     }
 
-    @Test
-    void aDeletedUserIsShutOutWhileAnotherKeepsItsLease() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTokenIsRefusedAtOnceIfItsUserIsDeletedOrGetsANewPassword(boolean deleted)
+            throws Exception {
         Trial trial =
                 follow(
-                        "deleted",
+                        "token-" + deleted,
                         "etcd",
-                        "role add all",
-                        "role grant-permission all readwrite --prefix  --",
                         "user add gone:one",
                         "user grant-role gone root",
-                        "user add kept:two",
-                        "user grant-role kept all",
                         "auth enable");
         trial.etcd().client(0).grantWithKeys(7, 600, "none", 0);
         Channel gone = trial.as("gone", "one", 0);
         Path obstacle = blockSnapshots(trial);
-        try (Witness deleted = new Witness(gone);
-                Witness kept = new Witness(trial.as("kept", "two", 0))) {
-            assertThat(deleted.renew(7)).isEqualTo(600);
+        try (Witness holder = new Witness(gone)) {
+            assertThat(holder.renew(7)).isEqualTo(600);
 
-            var _ =
-                    users(trial)
-                            .userDelete(AuthUserDeleteRequest.newBuilder().setName("gone").build());
+            if (deleted) {
+                var _ =
+                        users(trial)
+                                .userDelete(
+                                        AuthUserDeleteRequest.newBuilder().setName("gone").build());
+            } else {
+                var _ =
+                        users(trial)
+                                .userChangePassword(
+                                        AuthUserChangePasswordRequest.newBuilder()
+                                                .setName("gone")
+                                                .setPassword("two")
+                                                .build());
+            }
 
             requireHeld(gone);
-            assertThatThrownBy(() -> deleted.renew(7)).hasMessageContaining("UNAVAILABLE");
-            assertThat(kept.renew(7)).isEqualTo(600);
+            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
         }
         Files.delete(obstacle);
         trial.await("the users are copied", AdoptionStatus::getVerified);
         assertThatThrownBy(() -> trial.token("gone", "one"))
                 .hasMessageContaining("authentication failed");
         assertThat(trial.etcd().client(0).revision()).isEqualTo(2);
+    }
+
+    @Test
+    void aCertificateKeepsItsLeaseUnlessItsOwnUserLosesAccess() throws Exception {
+        TestCluster etcd = clusters.secure("certified-etcd", new EtcdKind(true), 1);
+        String access =
+                "[admin]\nidentities = [\"client\"]\n[tenants.tenant.copy]\nidentities = [\"app\"]\n";
+        TestCluster lattice =
+                clusters.secure(
+                        "certified", new LatticeKind(access + Trial.secureSource("prod", etcd)), 1);
+        Trial trial =
+                start(
+                        new Trial(etcd, lattice, "copy"),
+                        "role add all",
+                        "role grant-permission all readwrite --prefix  --",
+                        "user add app --no-password",
+                        "user grant-role app all",
+                        "auth enable");
+        etcd.client(0).grantWithKeys(7, 600, "lock", 1);
+        lattice.tls().issueClient("app", "DNS:app");
+        ManagedChannel app =
+                Channels.builder(
+                                URI.create(lattice.clientUrl(0)),
+                                lattice.tls().clientContext("app"))
+                        .build();
+        blockSnapshots(trial);
+
+        try (Witness holder = new Witness(app)) {
+            trial.etcdctl("user", "add", "other:one");
+            assertThat(holder.renew(7)).isEqualTo(600);
+
+            trial.etcdctl("user", "revoke-role", "app", "all");
+            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
+        } finally {
+            app.shutdownNow();
+        }
     }
 
     @Test

@@ -140,12 +140,14 @@ class SwitchTest {
         Path snapshot = folder.resolve("etcd.db");
         trial.etcdctl("snapshot", "save", snapshot.toString());
         trial.etcdctl("put", "k", "lost");
+        trial.etcdctl("put", "same", "1");
         assertThat(value(trial, false)).isEqualTo("lost");
 
         trial.lattice().pause(0);
         long formerIndex = etcd.status().getRaftIndex();
         trial.restoreEtcd(snapshot);
         trial.etcdctl("put", "k", "new");
+        trial.etcdctl("put", "same", "1");
         while (etcd.status().getRaftIndex() <= formerIndex) {
             var _ =
                     AuthGrpc.newBlockingStub(etcd.channel())
@@ -154,6 +156,7 @@ class SwitchTest {
         trial.lattice().resume(0);
 
         assertThatThrownBy(() -> value(trial, false)).hasMessageContaining("lattice adopt status");
+        trial.awaitProblem("restored or has lost data: up to revision");
     }
 
     @Test

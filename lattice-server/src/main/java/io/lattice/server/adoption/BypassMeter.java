@@ -1,26 +1,17 @@
 package io.lattice.server.adoption;
 
-import com.google.common.base.Throwables;
 import com.google.common.collect.Maps;
 import io.grpc.StatusRuntimeException;
 import io.lattice.proto.store.DirectClients;
 import io.lattice.proto.store.SwitchAttempt;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +23,6 @@ final class BypassMeter implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(BypassMeter.class);
 
     private static final Duration PAUSE = Duration.ofSeconds(5);
-    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(3);
-    private static final int PAGE_BYTES_MAX = 8 << 20;
 
     /// A relayed keepalive is a short stream. Only streams that outlast this many pages count.
     private static final int PAGES_MAX = 4;
@@ -67,29 +56,26 @@ final class BypassMeter implements Runnable {
 
     @Override
     public void run() {
-        HttpClient http = source.openHttp();
-        try {
+        try (SourceMetrics metrics = source.openMetrics()) {
             while (true) {
                 long fence = askedFence.get();
-                DirectClients found = check(http);
+                DirectClients found = check(metrics);
                 reporter.update(report -> report.setDirect(found));
                 checkedFence = fence;
                 var _ = due.tryAcquire(PAUSE.toNanos(), TimeUnit.NANOSECONDS);
             }
         } catch (InterruptedException e) {
             LOG.debug("the session has ended", e);
-        } finally {
-            http.shutdownNow();
         }
     }
 
-    private DirectClients check(HttpClient http) throws InterruptedException {
+    private DirectClients check(SourceMetrics metrics) throws InterruptedException {
         long now = Instant.now().getEpochSecond();
         DirectClients.Builder found =
                 DirectClients.newBuilder().setCheckedSecond(now).setQuietSecond(now);
         Map<String, Long> before = calls;
         try {
-            for (EtcdCounters member : readAll(http)) {
+            for (EtcdCounters member : readAll(metrics)) {
                 long known = before.getOrDefault(member.member(), member.calls());
                 // A member that has restarted counts from 0.
                 found.setCalls(
@@ -111,11 +97,11 @@ final class BypassMeter implements Runnable {
     }
 
     /// Returns the counters of all members, and remembers their calls.
-    private Collection<EtcdCounters> readAll(HttpClient http)
+    private Collection<EtcdCounters> readAll(SourceMetrics metrics)
             throws IOException, InterruptedException {
         Map<String, EtcdCounters> all = new HashMap<>();
         for (SourceMember member : source.members()) {
-            EtcdCounters counters = read(http, member);
+            EtcdCounters counters = read(metrics, member);
             all.merge(
                     counters.member(),
                     counters,
@@ -131,12 +117,12 @@ final class BypassMeter implements Runnable {
         return all.values();
     }
 
-    private EtcdCounters read(HttpClient http, SourceMember member)
+    private EtcdCounters read(SourceMetrics metrics, SourceMember member)
             throws IOException, InterruptedException {
         long own = member.equals(followed) ? 1 : 0;
         long streams = Long.MAX_VALUE;
         for (int pages = 1; ; pages++) {
-            EtcdCounters counters = EtcdCounters.parse(page(http, member), source.label());
+            EtcdCounters counters = EtcdCounters.parse(metrics.page(member), source.label());
             streams = Math.clamp(counters.streams() - own, 0, streams);
             // A client that makes calls is found anyway, so etcd is spared further pages.
             boolean called =
@@ -144,34 +130,6 @@ final class BypassMeter implements Runnable {
             if (streams == 0 || called || pages == PAGES_MAX) {
                 return new EtcdCounters(counters.member(), counters.calls(), streams);
             }
-        }
-    }
-
-    private static String page(HttpClient http, SourceMember member)
-            throws IOException, InterruptedException {
-        URI url = URI.create(member.endpoint()).resolve("/metrics");
-        Future<HttpResponse<String>> sent =
-                http.sendAsync(
-                        HttpRequest.newBuilder(url).build(),
-                        HttpResponse.BodyHandlers.limiting(
-                                HttpResponse.BodyHandlers.ofString(), PAGE_BYTES_MAX));
-        try {
-            HttpResponse<String> response = sent.get(PAGE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-            if (response.statusCode() != 200) {
-                throw new SourceException(
-                        "%s: found the status %d; allowed 200"
-                                .formatted(url, response.statusCode()));
-            }
-            return response.body();
-        } catch (TimeoutException e) {
-            throw new IOException(url + ": no response in time", e);
-        } catch (ExecutionException e) {
-            String reason =
-                    Objects.requireNonNullElse(
-                            Throwables.getRootCause(e).getMessage(), "no connection");
-            throw new IOException(url + ": " + reason, e);
-        } finally {
-            sent.cancel(true);
         }
     }
 }

@@ -161,8 +161,9 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
         start(
                 route.keyspace(),
                 _ -> failed.accept(ProposalFailure.TIMED_OUT),
-                (call, _) ->
-                        call.renew(lease, route.epoch(), caller)
+                (call, deadline) ->
+                        new RelayedKeepAlive(group, route, lease, caller, call::link, deadline)
+                                .renew()
                                 .ifPresentOrElse(renewed, switched));
     }
 

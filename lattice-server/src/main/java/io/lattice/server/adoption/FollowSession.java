@@ -34,13 +34,14 @@ final class FollowSession {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
     private static final Duration EVENT_WAIT = Duration.ofMillis(200);
 
-    /// In this time, a restored etcd is not expected to regain its former Raft index.
+    /// After a longer interruption, the endpoints may lead to a restored etcd that was started beside the original.
     static final long UNSEEN_SECONDS_MAX = 30;
 
     private static final int PROBES_MAX = 3_600;
 
     private final AdoptedTenant tenant;
     private final AdoptionResources resources;
+    private final SourceCluster source;
     private final SourceMember member;
     private final CopyWriter writer;
     private final SourceSnapshots snapshots;
@@ -69,6 +70,7 @@ final class FollowSession {
             AdoptionReporter reporter) {
         this.tenant = tenant;
         this.resources = resources;
+        this.source = source;
         this.member = member;
         this.writer = writer;
         this.snapshots = snapshots;
@@ -170,13 +172,16 @@ final class FollowSession {
         }
     }
 
-    /// A snapshot also proves that etcd was not restored. Only a large etcd that was seen a moment ago is spared that.
-    private boolean needsSnapshot(long revision) {
-        long unseenSeconds = Instant.now().getEpochSecond() - reporter.latest().getCurrentSecond();
+    /// A snapshot also proves that etcd was not restored. Only a large etcd that was seen a moment ago is spared that,
+    /// and only if this member was running then. A restore restarts every member.
+    private boolean needsSnapshot(long revision) throws InterruptedException {
+        Instant seen = Instant.ofEpochSecond(reporter.latest().getCurrentSecond());
         return !writer.isCopied()
                 || revision - writer.revision() > REPLAYED_REVISIONS_MAX
                 || hashes.isSmall()
-                || unseenSeconds > UNSEEN_SECONDS_MAX;
+                || seen.plusSeconds(UNSEEN_SECONDS_MAX).isBefore(Instant.now())
+                || source.runningSince(member, member.status().getHeader().getMemberId())
+                        .isAfter(seen);
     }
 
     private void load(SnapshotExport snapshot) throws IOException, InterruptedException {

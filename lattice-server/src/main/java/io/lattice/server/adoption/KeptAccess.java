@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Asks etcd whether single users still have the permissions that the copy knows. Their leases can then be renewed while
-/// the changed users are being copied. It remembers one answer for each user of the copy. Thread-safe.
+/// Asks etcd whether single users still have the permissions that the copy knows. Their certificates can then renew leases
+/// while the changed users are being copied. It remembers one answer for each user of the copy. Thread-safe.
 final class KeptAccess {
     // Guarded by this.
     private Map<String, Boolean> answers = new ConcurrentHashMap<>();

@@ -18,6 +18,7 @@ import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.KeyspaceHash;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,9 +34,11 @@ final class RelayConnection {
     /// The pause after a comparison that has not succeeded, because a hash burdens etcd.
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
+    private final SourceCluster source;
     private final SourceMember member;
     private final GroupHandle group;
     private final int keyspace;
+    private final Instant opened = Instant.now();
     private final ReentrantLock comparing = new ReentrantLock();
     private final AtomicBoolean failed = new AtomicBoolean();
     private volatile boolean lost;
@@ -44,7 +47,8 @@ final class RelayConnection {
     /// Guarded by comparing.
     private Deadline retry = Blocking.deadline(Duration.ZERO);
 
-    RelayConnection(SourceMember member, GroupHandle group, int keyspace) {
+    RelayConnection(SourceCluster source, SourceMember member, GroupHandle group, int keyspace) {
+        this.source = source;
         this.member = member;
         this.group = group;
         this.keyspace = keyspace;
@@ -102,11 +106,24 @@ final class RelayConnection {
             }
             return status.getDbSizeInUse() <= HashComparer.SMALL_BYTES_MAX
                     ? hasSameHash(deadline)
-                    : hasSameChange(status.getHeader().getRevision(), deadline);
+                    : ranWhileFollowed(status.getHeader().getMemberId())
+                            && hasSameChange(status.getHeader().getRevision(), deadline);
         } catch (StatusRuntimeException e) {
             LOG.debug("the history of {} was not compared with the copy", member.endpoint(), e);
             return false;
         }
+    }
+
+    /// Returns whether the member was already running when the leader last saw the copy's history in etcd.
+    private boolean ranWhileFollowed(long memberId) throws InterruptedException {
+        Instant seen =
+                Instant.ofEpochSecond(
+                        group.keyspace(keyspace)
+                                .residence()
+                                .getAdoption()
+                                .getReport()
+                                .getCurrentSecond());
+        return opened.isBefore(seen) || source.runningSince(member, memberId).isBefore(seen);
     }
 
     private boolean hasSameHash(Deadline deadline) throws InterruptedException {
@@ -162,9 +179,7 @@ final class RelayConnection {
     }
 
     private boolean isCopiedBy(long revision, Deadline deadline) throws InterruptedException {
-        return group.readIndex()
-                .awaitState(
-                        () -> group.keyspace(keyspace).completeRevision() >= revision,
-                        System.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        return Blocking.awaitState(
+                group, () -> group.keyspace(keyspace).completeRevision() >= revision, deadline);
     }
 }

@@ -9,8 +9,6 @@ import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.AlarmType;
-import io.lattice.proto.etcdserverpb.LeaseGrpc;
-import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
@@ -20,16 +18,13 @@ import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -41,9 +36,6 @@ import org.slf4j.LoggerFactory;
 /// A write is acknowledged only once the copy has it, so it is in Lattice's own log whatever becomes of etcd's fence.
 final class RelayedCall {
     private static final Logger LOG = LoggerFactory.getLogger(RelayedCall.class);
-
-    /// How long a keepalive waits for one member before it tries the next.
-    private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(2);
 
     /// How long etcd may take to name its position, and how long while following it fails.
     private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(3);
@@ -87,7 +79,8 @@ final class RelayedCall {
         return group.keyspace(keyspace);
     }
 
-    private SourceLink link(Keyspace state) {
+    /// Returns the link to the tenant's etcd, or refuses the call if nothing may be relayed.
+    SourceLink link(Keyspace state) {
         Adoption adoption = state.residence().getAdoption();
         if (!state.isFollowing() || adoption.getReport().getStopped()) {
             throw new RefusalException(Refusal.ADOPTING);
@@ -187,10 +180,7 @@ final class RelayedCall {
 
     private boolean holdsBy(Predicate<Keyspace> condition, Deadline until)
             throws InterruptedException {
-        return group.readIndex()
-                .awaitState(
-                        () -> condition.test(state()),
-                        System.nanoTime() + until.timeRemaining(TimeUnit.NANOSECONDS));
+        return Blocking.awaitState(group, () -> condition.test(state()), until);
     }
 
     /// Makes sure that etcd still decides, because this node may have missed a switch, and that the copy can check the
@@ -288,63 +278,6 @@ final class RelayedCall {
         RelayConnection connection = admit(state());
         permit.run();
         return send(connection, method, request, deadline);
-    }
-
-    /// Renews a lease in etcd, and returns its TTL. Returns empty if the tenant has switched.
-    OptionalLong renew(long lease, long routingEpoch, Caller caller) throws InterruptedException {
-        for (Keyspace before = state(); before.isAdopting(); before = state()) {
-            if (deadline.isExpired()) {
-                throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
-            }
-            SourceLink link = link(before);
-            AuthState users = before.auth();
-            Future<Optional<SourceLink.Answer>> asked = link.ask();
-            Blocking.catchUp(group, deadline);
-            if (!state().admits(routingEpoch)) {
-                throw new RefusalException(Refusal.FENCED);
-            }
-            OptionalLong ttl =
-                    link.await(asked, memberDeadline())
-                            .map(answer -> renewOnce(link, answer, users, lease, caller))
-                            .orElse(OptionalLong.empty());
-            // A fenced etcd still renews leases, so its response counts only before the switch.
-            Blocking.catchUp(group, deadline);
-            if (ttl.isPresent() && state().isAdopting()) {
-                return ttl;
-            }
-        }
-        return OptionalLong.empty();
-    }
-
-    /// Returns empty if the member fails. A keepalive does not wait for changed users, because that would cost locks.
-    private OptionalLong renewOnce(
-            SourceLink link, SourceLink.Answer answer, AuthState users, long lease, Caller caller) {
-        try {
-            SourcePosition position = answer.position();
-            boolean permitted =
-                    !position.authEnabled()
-                            || position.admitsLike(users)
-                            || (users.enabled()
-                                    && link.hasKeptAccess(answer, users, caller.in(users).name()));
-            if (!permitted) {
-                throw new RefusalException(Refusal.PERMISSION_DENIED);
-            }
-            return OptionalLong.of(
-                    answer.member()
-                            .send(
-                                    LeaseGrpc.getLeaseKeepAliveMethod(),
-                                    LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
-                                    memberDeadline())
-                            .getTTL());
-        } catch (StatusRuntimeException e) {
-            LOG.debug("a keepalive tries another member of etcd", e);
-            answer.connection().noteFailure();
-            return OptionalLong.empty();
-        }
-    }
-
-    private Deadline memberDeadline() {
-        return deadline.minimum(Blocking.deadline(MEMBER_TIMEOUT));
     }
 
     private static <Q, A extends Message> A send(

@@ -10,14 +10,13 @@ import io.lattice.proto.store.Adoption;
 import io.lattice.raft.files.TextFiles;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.SourceConfig;
-import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +25,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The connections to all configured members of an etcd. It finds out what responds there. Thread-safe.
 final class SourceCluster implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
 
     private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
 
@@ -109,13 +111,22 @@ final class SourceCluster implements AutoCloseable {
         return label;
     }
 
-    /// Returns a client for the members' HTTP routes. The caller closes it.
-    HttpClient openHttp() {
-        HttpClient.Builder http =
-                HttpClient.newBuilder()
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .proxy(HttpClient.Builder.NO_PROXY);
-        return (tls instanceof JdkSslContext jdk ? http.sslContext(jdk.context()) : http).build();
+    /// Returns a reader of the members' metrics. The caller closes it.
+    SourceMetrics openMetrics() {
+        return new SourceMetrics(tls);
+    }
+
+    /// Returns a time since which a member's process has certainly been running. That is now if its metrics do not tell.
+    ///
+    /// @param id the member's ID, because a proxy may lead to the metrics of another one
+    Instant runningSince(SourceMember member, long id) throws InterruptedException {
+        try (SourceMetrics metrics = openMetrics()) {
+            Duration uptime = metrics.uptime(member, id);
+            return Instant.now().minus(uptime);
+        } catch (IOException e) {
+            LOG.debug("{} counts as restarted", member.endpoint(), e);
+            return Instant.now();
+        }
     }
 
     List<SourceMember> members() {

@@ -132,13 +132,14 @@ final class SourceLink implements AutoCloseable {
     /// Tries each member once.
     private @Nullable RelayConnection search() {
         try {
-            List<SourceMember> members = open().members();
+            SourceCluster source = open();
+            List<SourceMember> members = source.members();
             for (int i = 0; i < members.size(); i++) {
                 SourceMember member = members.get(Math.floorMod(next++, members.size()));
                 if (!member.isConnected()) {
                     continue;
                 }
-                RelayConnection connection = connectionTo(member);
+                RelayConnection connection = connectionTo(source, member);
                 if (serves(member)) {
                     reopening = Blocking.deadline(REOPEN_PAUSE);
                     return connection;
@@ -157,10 +158,10 @@ final class SourceLink implements AutoCloseable {
         return null;
     }
 
-    private RelayConnection connectionTo(SourceMember member) {
+    private RelayConnection connectionTo(SourceCluster source, SourceMember member) {
         connections.values().removeIf(known -> !known.isOpen());
         return connections.computeIfAbsent(
-                member, _ -> new RelayConnection(member, group, keyspace));
+                member, _ -> new RelayConnection(source, member, group, keyspace));
     }
 
     private SourceCluster open() throws IOException {

@@ -17,6 +17,11 @@ public interface Caller {
     /// @throws RefusalException if the client's credentials are invalid
     Requester in(AuthState auth);
 
+    /// Returns whether a certificate identifies the client, so that no password matters to it.
+    default boolean isCertified() {
+        return false;
+    }
+
     /// Returns the client's permissions in the given auth state.
     ///
     /// @throws RefusalException as in [#in]

@@ -1,0 +1,124 @@
+package io.lattice.server.adoption;
+
+import io.grpc.Deadline;
+import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.admission.Route;
+import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.write.ProposalFailure;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.lease.LeaseReader;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.txn.Caller;
+import io.lattice.statemachine.txn.Permissions;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Renews one lease in a followed etcd. Unlike a [RelayedCall], it does not wait for the copy, because that would cost
+/// locks. It blocks and fails in the same way.
+///
+/// @param links returns the link for a state of the tenant, or refuses the keepalive
+record RelayedKeepAlive(
+        GroupHandle group,
+        Route route,
+        long lease,
+        Caller caller,
+        Function<Keyspace, SourceLink> links,
+        Deadline deadline) {
+    private static final Logger LOG = LoggerFactory.getLogger(RelayedKeepAlive.class);
+
+    /// How long a keepalive waits for one member before it tries the next.
+    private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(2);
+
+    /// Returns the lease's TTL, or empty if the tenant has switched.
+    OptionalLong renew() throws InterruptedException {
+        for (Keyspace before = state(); before.isAdopting(); before = state()) {
+            if (deadline.isExpired()) {
+                throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
+            }
+            SourceLink link = links.apply(before);
+            AuthState users = authorize();
+            Future<Optional<SourceLink.Answer>> asked = link.ask();
+            Blocking.catchUp(group, deadline);
+            if (!state().admits(route.epoch())) {
+                throw new RefusalException(Refusal.FENCED);
+            }
+            OptionalLong ttl =
+                    link.await(asked, memberDeadline())
+                            .map(answer -> renewOnce(link, answer, users))
+                            .orElse(OptionalLong.empty());
+            // A fenced etcd still renews leases, so its response counts only before the switch.
+            Blocking.catchUp(group, deadline);
+            if (ttl.isPresent() && state().isAdopting()) {
+                return ttl;
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    private Keyspace state() {
+        return group.keyspace(route.keyspace());
+    }
+
+    /// Checks the caller against the copy's users, and returns those. They may have changed since the keepalive arrived.
+    private AuthState authorize() {
+        try (ReadView view = group.store().view()) {
+            AuthState users = view.auth(route.keyspace());
+            Permissions permissions = caller.permissions(users);
+            if (users.enabled()
+                    && (permissions.user() != null
+                            || permissions.lease(
+                                            lease,
+                                            new LeaseReader(view, route.keyspace())::allWithin)
+                                    != null)) {
+                throw new RefusalException(Refusal.PERMISSION_DENIED);
+            }
+            return users;
+        }
+    }
+
+    /// Returns empty if the member fails.
+    private OptionalLong renewOnce(SourceLink link, SourceLink.Answer answer, AuthState users) {
+        try {
+            if (!isStillAdmitted(link, answer, users)) {
+                throw new RefusalException(Refusal.PERMISSION_DENIED);
+            }
+            return OptionalLong.of(
+                    answer.member()
+                            .send(
+                                    LeaseGrpc.getLeaseKeepAliveMethod(),
+                                    LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
+                                    memberDeadline())
+                            .getTTL());
+        } catch (StatusRuntimeException e) {
+            LOG.debug("a keepalive tries another member of etcd", e);
+            answer.connection().noteFailure();
+            return OptionalLong.empty();
+        }
+    }
+
+    /// Only a snapshot shows whose password has changed, so no token counts until changed users are copied.
+    private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
+        SourcePosition position = answer.position();
+        return !position.authEnabled()
+                || position.admitsLike(users)
+                || (users.enabled()
+                        && caller.isCertified()
+                        && link.hasKeptAccess(answer, users, caller.in(users).name()));
+    }
+
+    private Deadline memberDeadline() {
+        return deadline.minimum(Blocking.deadline(MEMBER_TIMEOUT));
+    }
+}
