@@ -23,7 +23,7 @@ public final class CallFailures {
         Throwable cause = status.getCause();
         if (cause == null) {
             return text.equals("Network closed for unknown reason")
-                    ? "the endpoint has closed the connection; if it uses TLS, give certificates and https://"
+                    ? "the endpoint has closed the connection; if it is running and uses TLS, give certificates and https://"
                     : text;
         }
         if (cause instanceof NotSslRecordException

@@ -8,12 +8,15 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.lattice.cp.client.Channels;
 import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AuthEnableRequest;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
@@ -198,6 +201,45 @@ class ChangedUsersTest {
         } finally {
             app.shutdownNow();
         }
+    }
+
+    @Test
+    void aRestoredEtcdWithOtherUsersAtTheSameRevisionConfirmsNobody(@TempDir Path folder)
+            throws Exception {
+        Trial trial =
+                follow(
+                        "restored",
+                        "etcd",
+                        "user add app:one",
+                        "user grant-role app root",
+                        "auth enable");
+        NodeClient etcd = trial.etcd().client(0);
+        etcd.grantWithKeys(7, 600, "none", 0);
+        Path snapshot = folder.resolve("etcd.db");
+        trial.etcdctl("snapshot", "save", snapshot.toString());
+        trial.etcdctl("user", "add", "lost:two");
+        Await.until("the user is copied", Trial.LIMIT, () -> !trial.token("lost", "two").isEmpty());
+        Channel app = trial.as("app", "one", 0);
+        Path obstacle = blockSnapshots(trial);
+
+        try (Witness holder = new Witness(app)) {
+            assertThat(holder.renew(7)).isEqualTo(600);
+            trial.lattice().pause(0);
+            long formerIndex = etcd.status().getRaftIndex();
+            trial.restoreEtcd(snapshot);
+            trial.etcdctl("user", "delete", "app");
+            while (etcd.status().getRaftIndex() <= formerIndex) {
+                var _ = users(trial).authStatus(AuthStatusRequest.getDefaultInstance());
+            }
+            trial.lattice().resume(0);
+
+            requireHeld(app);
+            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
+        }
+        Files.delete(obstacle);
+        trial.await("the users are copied", AdoptionStatus::getVerified);
+        assertThatThrownBy(() -> trial.token("app", "one"))
+                .hasMessageContaining("authentication failed");
     }
 
     @Test

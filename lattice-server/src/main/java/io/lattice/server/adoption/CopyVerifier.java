@@ -68,6 +68,7 @@ final class CopyVerifier {
     }
 
     void noteUsersCopied() {
+        LOG.info("tenant {} has copied etcd's users", tenant.name());
         reporter.update(AdoptionReport.Builder::clearUsersOutdated);
         changedUsers.set(null);
     }
@@ -135,6 +136,11 @@ final class CopyVerifier {
         }
         unusedUsersDue = Blocking.deadline(UNUSED_USERS_PAUSE);
         boolean outdated = differ(member.authStatus(), own);
+        if (outdated && !reporter.latest().getUsersOutdated()) {
+            LOG.info(
+                    "etcd's users have changed, so the clients of tenant {} wait until they are copied",
+                    tenant.name());
+        }
         reporter.update(report -> report.setUsersOutdated(outdated));
         if (outdated) {
             snapshots.fetch(member, snapshot -> changedUsers.set(snapshot.users()));

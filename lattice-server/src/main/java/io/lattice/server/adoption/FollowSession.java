@@ -54,6 +54,7 @@ final class FollowSession {
     /// etcd's revisions at earlier times, which the copy has not reached yet.
     private final ArrayDeque<Probe> probes = new ArrayDeque<>();
 
+    private volatile boolean disconnected;
     private long compactRevision;
     private long probeNanos = System.nanoTime();
     private long leasesNanos = probeNanos;
@@ -84,6 +85,7 @@ final class FollowSession {
 
     /// Follows the member, and returns once the tenant has switched.
     void run() throws IOException, InterruptedException {
+        member.onDisconnect(() -> disconnected = true);
         long revision = probe();
         writer.requireUncompacted(compactRevision);
         resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
@@ -93,6 +95,7 @@ final class FollowSession {
         long from = needsSnapshot ? 0 : Math.max(writer.revision(), compactRevision + 1);
         // The watch begins before the snapshot, so that no compaction can come between the two.
         try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
+            requireSameConnection();
             if (needsSnapshot) {
                 LOG.info("tenant {} copies a snapshot of {}", tenant.name(), member.endpoint());
                 if (!writer.isCopied()) {
@@ -165,6 +168,7 @@ final class FollowSession {
             append(feed);
         }
         writer.boundary(revision, member.compactRevision(compactRevision));
+        reporter.update(report -> report.setRevision(revision));
         leases.complete(deadline);
         if (feed.hasEnded()) {
             // Only the watch shows that this is still the process whose history was checked.
@@ -259,6 +263,7 @@ final class FollowSession {
                     "found the Raft index %d; allowed %d or more"
                             .formatted(status.getRaftIndex(), knownIndex));
         }
+        requireSameConnection();
         if (!SourceCluster.alarms(status).isEmpty()) {
             // The request of an aborted switch may have arrived late.
             SourceFence.liftAborted(member, tenant.adoption());
@@ -276,6 +281,13 @@ final class FollowSession {
         }
         probeNanos = System.nanoTime() + PROBE_PAUSE.toNanos();
         return revision;
+    }
+
+    /// A channel reconnects by itself, and may then reach a process whose history was not checked.
+    private void requireSameConnection() throws SourceException {
+        if (disconnected) {
+            throw new SourceException(member.endpoint() + ": the connection was interrupted");
+        }
     }
 
     private void requireDelivery(ChangeFeed feed, long revision) throws SourceException {

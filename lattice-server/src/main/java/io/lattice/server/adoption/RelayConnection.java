@@ -12,8 +12,10 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.StatusRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.history.KeyChange;
+import io.lattice.proto.store.AdoptionReport;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.KeyspaceHash;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,8 +44,12 @@ final class RelayConnection {
     private final Instant opened = Instant.now();
     private final ReentrantLock comparing = new ReentrantLock();
     private final AtomicBoolean failed = new AtomicBoolean();
+    private final KeptAccess keptAccess = new KeptAccess();
     private volatile boolean lost;
     private volatile boolean proven;
+
+    /// Guarded by this.
+    private @Nullable Instant runningSince;
 
     /// Guarded by comparing.
     private Deadline retry = Blocking.deadline(Duration.ZERO);
@@ -93,6 +100,26 @@ final class RelayConnection {
         return proven && isOpen();
     }
 
+    /// Returns whether the member was running when the leader last saw the copy's history in etcd, and was therefore not
+    /// restored since. Unlike a hash, that also covers the users.
+    boolean isOriginal(long memberId) throws InterruptedException {
+        AdoptionReport report = group.keyspace(keyspace).residence().getAdoption().getReport();
+        Instant seen = Instant.ofEpochSecond(report.getCurrentSecond());
+        return (opened.isBefore(seen) || runningSince(memberId).isBefore(seen)) && isOpen();
+    }
+
+    private synchronized Instant runningSince(long memberId) throws InterruptedException {
+        if (runningSince == null) {
+            runningSince = source.runningSince(member, memberId);
+        }
+        return runningSince;
+    }
+
+    /// Returns whether etcd still lets a user do all that the copy allows it.
+    boolean hasKeptAccess(long authRevision, AuthState copied, String user) {
+        return keptAccess.test(member, authRevision, copied, user);
+    }
+
     private boolean compare(Deadline deadline) throws InterruptedException {
         try {
             StatusResponse status =
@@ -106,24 +133,12 @@ final class RelayConnection {
             }
             return status.getDbSizeInUse() <= HashComparer.SMALL_BYTES_MAX
                     ? hasSameHash(deadline)
-                    : ranWhileFollowed(status.getHeader().getMemberId())
+                    : isOriginal(status.getHeader().getMemberId())
                             && hasSameChange(status.getHeader().getRevision(), deadline);
         } catch (StatusRuntimeException e) {
             LOG.debug("the history of {} was not compared with the copy", member.endpoint(), e);
             return false;
         }
-    }
-
-    /// Returns whether the member was already running when the leader last saw the copy's history in etcd.
-    private boolean ranWhileFollowed(long memberId) throws InterruptedException {
-        Instant seen =
-                Instant.ofEpochSecond(
-                        group.keyspace(keyspace)
-                                .residence()
-                                .getAdoption()
-                                .getReport()
-                                .getCurrentSecond());
-        return opened.isBefore(seen) || source.runningSince(member, memberId).isBefore(seen);
     }
 
     private boolean hasSameHash(Deadline deadline) throws InterruptedException {

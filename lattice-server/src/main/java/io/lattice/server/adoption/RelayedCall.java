@@ -120,9 +120,12 @@ final class RelayedCall {
                         report.getFailure().isEmpty()
                                 ? POSITION_TIMEOUT
                                 : FAILING_POSITION_TIMEOUT);
-        if (!link.await(link.ask(), patience)
-                .map(answer -> answer.position().admitsLike(users))
-                .orElse(optional)) {
+        Optional<SourceLink.Answer> answer = link.await(link.ask(), patience);
+        boolean admitted =
+                optional
+                        ? answer.isEmpty() || answer.get().position().admitsLike(users)
+                        : answer.isPresent() && answer.get().confirms(users);
+        if (!admitted) {
             throw new RefusalException(Refusal.FENCED);
         }
     }
@@ -161,7 +164,7 @@ final class RelayedCall {
             // etcd was restored, and the leader is about to notice.
             throw new RefusalException(Refusal.NOT_RELAYED);
         }
-        if (!answer.position().admitsLike(before.auth())) {
+        if (!answer.confirms(before.auth())) {
             throw new RefusalException(Refusal.FENCED);
         }
         if (!answer.connection().continuesCopy(deadline)) {

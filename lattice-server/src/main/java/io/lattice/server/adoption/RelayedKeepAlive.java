@@ -54,10 +54,9 @@ record RelayedKeepAlive(
             if (!state().admits(route.epoch())) {
                 throw new RefusalException(Refusal.FENCED);
             }
+            Optional<SourceLink.Answer> answer = link.await(asked, memberDeadline());
             OptionalLong ttl =
-                    link.await(asked, memberDeadline())
-                            .map(answer -> renewOnce(link, answer, users))
-                            .orElse(OptionalLong.empty());
+                    answer.isPresent() ? renewOnce(answer.get(), users) : OptionalLong.empty();
             // A fenced etcd still renews leases, so its response counts only before the switch.
             Blocking.catchUp(group, deadline);
             if (ttl.isPresent() && state().isAdopting()) {
@@ -89,9 +88,10 @@ record RelayedKeepAlive(
     }
 
     /// Returns empty if the member fails.
-    private OptionalLong renewOnce(SourceLink link, SourceLink.Answer answer, AuthState users) {
+    private OptionalLong renewOnce(SourceLink.Answer answer, AuthState users)
+            throws InterruptedException {
         try {
-            if (!isStillAdmitted(link, answer, users)) {
+            if (!isStillAdmitted(answer, users)) {
                 throw new RefusalException(Refusal.PERMISSION_DENIED);
             }
             return OptionalLong.of(
@@ -109,13 +109,16 @@ record RelayedKeepAlive(
     }
 
     /// Only a snapshot shows whose password has changed, so no token counts until changed users are copied.
-    private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
+    private boolean isStillAdmitted(SourceLink.Answer answer, AuthState users)
+            throws InterruptedException {
         SourcePosition position = answer.position();
         return !position.authEnabled()
-                || position.admitsLike(users)
+                || answer.confirms(users)
                 || (users.enabled()
                         && caller.isCertified()
-                        && link.hasKeptAccess(answer, users, caller.in(users).name()));
+                        && answer.connection()
+                                .hasKeptAccess(
+                                        position.authRevision(), users, caller.in(users).name()));
     }
 
     private Deadline memberDeadline() {

@@ -42,7 +42,6 @@ final class SourceLink implements AutoCloseable {
     private final GroupHandle group;
     private final int keyspace;
     private final SharedQuestion<Optional<Answer>> positions = new SharedQuestion<>(this::askOnce);
-    private final KeptAccess keptAccess = new KeptAccess();
     private volatile @Nullable SourceCluster cluster;
     private volatile boolean shutOut;
     private volatile boolean closed;
@@ -57,6 +56,19 @@ final class SourceLink implements AutoCloseable {
     record Answer(RelayConnection connection, SourcePosition position) {
         SourceMember member() {
             return connection.member();
+        }
+
+        /// Returns whether etcd certainly admits the same clients as a copy with these users. A restored etcd may have
+        /// other users under the same revision.
+        boolean confirms(AuthState users) throws InterruptedException {
+            if (!position.admitsLike(users)) {
+                return false;
+            }
+            if (users.enabled() && !connection.isOriginal(position.memberId())) {
+                connection.noteFailure();
+                return false;
+            }
+            return true;
         }
     }
 
@@ -95,11 +107,6 @@ final class SourceLink implements AutoCloseable {
             throw new RefusalException(Refusal.FENCED);
         }
         return Optional.empty();
-    }
-
-    /// Returns whether etcd still lets a user do all that the copy allows it.
-    boolean hasKeptAccess(Answer answer, AuthState copied, String user) {
-        return keptAccess.test(answer.member(), answer.position().authRevision(), copied, user);
     }
 
     private Optional<Answer> askOnce() throws InterruptedException {

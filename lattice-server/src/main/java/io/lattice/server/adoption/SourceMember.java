@@ -211,7 +211,8 @@ final class SourceMember implements AutoCloseable {
                                 KVGrpc.getRangeMethod(),
                                 within(timeout),
                                 probe().build());
-                return new SourcePosition(read.getHeader().getRevision(), false, 0);
+                return new SourcePosition(
+                        read.getHeader().getMemberId(), read.getHeader().getRevision(), false, 0);
             } catch (StatusRuntimeException e) {
                 if (!is(e, Refusal.INVALID_TOKEN)) {
                     throw named(e);
@@ -227,7 +228,10 @@ final class SourceMember implements AutoCloseable {
             alwaysChecksTokens = true;
         }
         return new SourcePosition(
-                auth.getHeader().getRevision(), auth.getEnabled(), auth.getAuthRevision());
+                auth.getHeader().getMemberId(),
+                auth.getHeader().getRevision(),
+                auth.getEnabled(),
+                auth.getAuthRevision());
     }
 
     /// Returns the cluster's current revision, linearizably.

@@ -76,9 +76,19 @@ record Points(ObjectStore store, Timeline timeline) {
     private long revisionAt(long second) throws IOException {
         ClockSetback setback = ClockSetbacks.covering(setbacks(), second);
         if (setback != null) {
+            // A lag that lasts is recorded in advance.
+            boolean open =
+                    setback.getLagging()
+                            && setback.getLastSecond()
+                                    > Objects.requireNonNull(timeline.newest()).second();
             throw new IOException(
-                    "tenant %s: %s; use another time, or --revision"
-                            .formatted(timeline.id().tenant(), Moments.describe(setback)));
+                    "tenant %s: %s; use another time, or --revision%s"
+                            .formatted(
+                                    timeline.id().tenant(),
+                                    Moments.describe(setback),
+                                    open
+                                            ? ". A newer timeline may begin within that period: see `lattice backup list`"
+                                            : ""));
         }
         Set<ObjectName> reached = new HashSet<>();
         long revision = 0;
