@@ -243,6 +243,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         route,
                         id,
                         caller,
+                        users -> requireRenewable(route.keyspace(), caller, users, id),
                         answer::renewed,
                         () -> own.renew(id, answer),
                         answer::failed);
@@ -270,9 +271,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             }
             scans.of(keyspace)
                     .execute(() -> {
-                        try (ReadView view = group.store().view()) {
-                            LeaseReader leases = new LeaseReader(view, keyspace);
-                            require(permissions.lease(id, leases::allWithin));
+                        try {
+                            requireRenewable(keyspace, caller, auth, id);
                         } catch (RuntimeException e) {
                             refused.accept(e);
                             return;
@@ -280,6 +280,16 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         permitted.run();
                     });
         };
+    }
+
+    private void requireRenewable(int keyspace, Caller caller, AuthState auth, long id) {
+        if (auth.enabled()) {
+            Permissions permissions = caller.permissions(auth);
+            require(permissions.user());
+            try (ReadView view = group.store().view()) {
+                require(permissions.lease(id, new LeaseReader(view, keyspace)::allWithin));
+            }
+        }
     }
 
     private static void require(@Nullable Refusal refusal) {

@@ -44,12 +44,14 @@ public interface EtcdRelay {
 
     /// Renews a lease in etcd.
     ///
+    /// @param permit throws a [RefusalException] unless these users allow the renewal; it may block
     /// @param renewed receives the TTL, or 0 if etcd has no such lease
     /// @param switched runs instead if the tenant has switched, and must renew the lease itself
     void renew(
             Route route,
             long lease,
             Caller caller,
+            Consumer<AuthState> permit,
             LongConsumer renewed,
             Runnable switched,
             Consumer<ProposalFailure> failed);

@@ -190,7 +190,7 @@ class AdoptionFaultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"etcd-3.5", "etcd"})
-    void aLargeEtcdCostsASnapshotOnlyIfItsMemberHasRestarted(String program) {
+    void aLargeEtcdCostsASnapshotOnlyIfNoConnectionHasLasted(String program) {
         TestCluster etcd = clusters.plain("restarts-" + program, new EtcdKind(true, 0, program), 3);
         TestCluster lattice =
                 clusters.plain(
@@ -200,37 +200,23 @@ class AdoptionFaultsTest {
         Trial trial = new Trial(etcd, lattice, "default");
         write(trial, 36, 1 << 20);
         trial.start("prod");
-        Instant settled = Instant.now().plusSeconds(3);
+        List<String> endpoints = List.of(etcd.endpoints().split(","));
+        endpoints.forEach(endpoint -> trial.awaitLog(0, "can relay to " + endpoint));
         String followed =
-                trial.await(
-                                "the members are known to be older than the copy",
-                                status ->
-                                        status.getVerified()
-                                                && status.getAdoption()
-                                                                .getReport()
-                                                                .getCurrentSecond()
-                                                        > settled.getEpochSecond())
+                trial.await("the copy is verified", AdoptionStatus::getVerified)
                         .getAdoption()
                         .getReport()
                         .getEndpoint();
 
-        etcd.kill(List.of(etcd.endpoints().split(",")).indexOf(followed));
-        awaitRelayedWrite(lattice);
+        etcd.kill(endpoints.indexOf(followed));
+        trial.awaitRelayedWrite(0);
         assertThat(lattice.process(0).logText()).containsOnlyOnce("copies a snapshot");
 
         etcd.killAll();
         etcd.startAll();
-        awaitRelayedWrite(lattice);
+        trial.awaitRelayedWrite(0);
         assertThat(lattice.process(0).logText())
                 .containsSubsequence("copies a snapshot", "copies a snapshot");
-    }
-
-    private static void awaitRelayedWrite(TestCluster lattice) {
-        Await.until(
-                "a write is relayed",
-                Trial.LIMIT,
-                () -> lattice.client(0).kv(30).put(Trial.put("k", 1).build()).hasHeader(),
-                lattice::logTails);
     }
 
     private static void requireStopped(Trial trial, String words, long revision) {

@@ -16,7 +16,6 @@ import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AuthEnableRequest;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
-import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
@@ -78,13 +77,6 @@ class ChangedUsersTest {
         return trial;
     }
 
-    /// Puts a file in the place of the snapshots' folder, so that changed users cannot be copied.
-    private static Path blockSnapshots(Trial trial) throws IOException {
-        Path scratch = trial.lattice().node(0).directory().resolve("data/adoption.tmp");
-        TestCluster.deleteTree(scratch);
-        return Files.createFile(scratch);
-    }
-
     private static AuthGrpc.AuthBlockingStub users(Trial trial) {
         return AuthGrpc.newBlockingStub(trial.etcd().client(0).channel());
     }
@@ -114,7 +106,7 @@ class ChangedUsersTest {
         Trial trial = follow("enabled", program);
         var kv = KVGrpc.newBlockingStub(trial.copy(0));
         assertThat(kv.range(READ).getCount()).isEqualTo(1);
-        Path obstacle = blockSnapshots(trial);
+        Path obstacle = trial.blockSnapshots();
 
         var _ = users(trial).authEnable(AuthEnableRequest.getDefaultInstance());
 
@@ -138,7 +130,7 @@ class ChangedUsersTest {
                         "auth enable");
         trial.etcd().client(0).grantWithKeys(7, 600, "none", 0);
         Channel gone = trial.as("gone", "one", 0);
-        Path obstacle = blockSnapshots(trial);
+        Path obstacle = trial.blockSnapshots();
         try (Witness holder = new Witness(gone)) {
             assertThat(holder.renew(7)).isEqualTo(600);
 
@@ -190,7 +182,7 @@ class ChangedUsersTest {
                                 URI.create(lattice.clientUrl(0)),
                                 lattice.tls().clientContext("app"))
                         .build();
-        blockSnapshots(trial);
+        trial.blockSnapshots();
 
         try (Witness holder = new Witness(app)) {
             trial.etcdctl("user", "add", "other:one");
@@ -220,7 +212,7 @@ class ChangedUsersTest {
         trial.etcdctl("user", "add", "lost:two");
         Await.until("the user is copied", Trial.LIMIT, () -> !trial.token("lost", "two").isEmpty());
         Channel app = trial.as("app", "one", 0);
-        Path obstacle = blockSnapshots(trial);
+        Path obstacle = trial.blockSnapshots();
 
         try (Witness holder = new Witness(app)) {
             assertThat(holder.renew(7)).isEqualTo(600);
@@ -228,9 +220,7 @@ class ChangedUsersTest {
             long formerIndex = etcd.status().getRaftIndex();
             trial.restoreEtcd(snapshot);
             trial.etcdctl("user", "delete", "app");
-            while (etcd.status().getRaftIndex() <= formerIndex) {
-                var _ = users(trial).authStatus(AuthStatusRequest.getDefaultInstance());
-            }
+            Trial.passRaftIndex(etcd, formerIndex);
             trial.lattice().resume(0);
 
             requireHeld(app);

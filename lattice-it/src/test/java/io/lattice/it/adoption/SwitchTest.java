@@ -18,8 +18,6 @@ import io.lattice.proto.admin.DescribeAdoptionRequest;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmResponse;
 import io.lattice.proto.etcdserverpb.AlarmType;
-import io.lattice.proto.etcdserverpb.AuthGrpc;
-import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.mvccpb.Event;
@@ -130,12 +128,12 @@ class SwitchTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 34})
-    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale(int mebibytes) throws IOException {
-        Trial trial = follow("restored-" + mebibytes);
+    @ValueSource(booleans = {false, true})
+    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale(boolean large) throws IOException {
+        Trial trial = follow("restored-" + large);
         NodeClient etcd = trial.etcd().client(0);
-        for (int i = 0; i < mebibytes; i++) {
-            var _ = etcd.kv(30).put(Trial.put("large" + i, 1 << 20).build());
+        if (large) {
+            Trial.enlarge(etcd);
         }
         Path snapshot = folder.resolve("etcd.db");
         trial.etcdctl("snapshot", "save", snapshot.toString());
@@ -148,11 +146,7 @@ class SwitchTest {
         trial.restoreEtcd(snapshot);
         trial.etcdctl("put", "k", "new");
         trial.etcdctl("put", "same", "1");
-        while (etcd.status().getRaftIndex() <= formerIndex) {
-            var _ =
-                    AuthGrpc.newBlockingStub(etcd.channel())
-                            .authStatus(AuthStatusRequest.getDefaultInstance());
-        }
+        Trial.passRaftIndex(etcd, formerIndex);
         trial.lattice().resume(0);
 
         assertThatThrownBy(() -> value(trial, false)).hasMessageContaining("lattice adopt status");

@@ -25,6 +25,7 @@ import io.lattice.proto.admin.StartAdoptionRequest;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.admin.TenantName;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
@@ -222,8 +223,52 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
                                 Path.of("/proc/" + cluster.process(member).pid() + "/cmdline")));
     }
 
+    /// Puts a file in the place of the first node's folder for snapshots, and returns that file.
+    Path blockSnapshots() throws IOException {
+        Path scratch = lattice.node(0).directory().resolve("data/adoption.tmp");
+        TestCluster.deleteTree(scratch);
+        return Files.createFile(scratch);
+    }
+
+    /// Makes an etcd too large for a snapshot after each interruption.
+    static void enlarge(NodeClient etcd) {
+        for (int i = 0; i < 34; i++) {
+            var _ = etcd.kv(30).put(put("large" + i, 1 << 20).build());
+        }
+    }
+
+    /// Raises an etcd's Raft index above a given one, without changing its revision.
+    static void passRaftIndex(NodeClient etcd, long index) {
+        while (etcd.status().getRaftIndex() <= index) {
+            var _ =
+                    AuthGrpc.newBlockingStub(etcd.channel())
+                            .authStatus(AuthStatusRequest.getDefaultInstance());
+        }
+    }
+
+    void awaitLog(int node, String words) {
+        Await.until(
+                words,
+                LIMIT,
+                () -> lattice.process(node).logText().contains(words),
+                lattice::logTails);
+    }
+
+    void awaitRelayedWrite(int node) {
+        Await.until(
+                "a write is relayed",
+                LIMIT,
+                () -> lattice.client(node).kv(30).put(put("k", 1).build()).hasHeader(),
+                lattice::logTails);
+    }
+
     /// Replaces the data of all of etcd's members by a snapshot. The cluster keeps its ID.
     void restoreEtcd(Path snapshot) throws IOException {
+        restoreEtcd(snapshot, etcd);
+    }
+
+    /// Replaces the data of a cluster by a snapshot, and gives it the IDs of the followed etcd.
+    void restoreEtcd(Path snapshot, TestCluster target) throws IOException {
         for (int member = 0; member < etcd.size(); member++) {
             List<String> running = commandLine(etcd, member);
             String etcdutl = running.getFirst().replaceFirst(".*/etcd", "etcdutl");
@@ -237,12 +282,14 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
             running.stream()
                     .filter(option ->
                             option.matches(
-                                    "--(name|data-dir|initial-cluster|initial-cluster-token|initial-advertise-peer-urls)=.*"))
+                                    "--(name|initial-cluster|initial-cluster-token|initial-advertise-peer-urls)=.*"))
                     .forEach(restore::add);
-            etcd.kill(member);
-            TestCluster.deleteTree(etcd.node(member).directory().resolve("data"));
+            Path data = target.node(member).directory().resolve("data");
+            restore.add("--data-dir=" + data);
+            target.kill(member);
+            TestCluster.deleteTree(data);
             var _ = Command.run(LIMIT, restore).orThrow();
         }
-        etcd.startAll();
+        target.startAll();
     }
 }

@@ -3,9 +3,7 @@ package io.lattice.server.adoption;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.CancelAdoptionRequest;
@@ -13,6 +11,8 @@ import io.lattice.proto.admin.FinishAdoptionRequest;
 import io.lattice.proto.admin.SwitchAdoptionRequest;
 import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.peer.MarkSourceRequest;
+import io.lattice.proto.peer.SourceMark;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.HashComparison;
@@ -24,18 +24,14 @@ import java.io.IOException;
 import java.time.Duration;
 
 /// Serves the administrators' calls about adoptions, for the tenants that this node hosts. Thread-safe.
-public record AdoptionHandlers(
-        TenantDirectory directory,
-        GroupCalls groups,
-        ManifestSource manifests,
-        AdoptionResources resources) {
+public record AdoptionHandlers(TenantDirectory directory, AdoptionResources resources) {
 
     private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(7);
     private static final Duration SAVE_POLL_PAUSE = Duration.ofMillis(50);
 
     /// Adds the handlers to the service.
     public void addTo(GroupsService service) {
-        AdoptionStart starts = new AdoptionStart(directory, groups, manifests, resources);
+        AdoptionStart starts = new AdoptionStart(directory, resources);
         service.handle(
                 GroupsGrpc.getStartAdoptionMethod(),
                 (request, deadline) -> {
@@ -50,6 +46,15 @@ public record AdoptionHandlers(
         service.handle(GroupsGrpc.getSwitchAdoptionMethod(), this::requestSwitch);
         service.handle(GroupsGrpc.getFinishAdoptionMethod(), this::finish);
         service.handle(GroupsGrpc.getCheckSourceMethod(), (request, _) -> starts.check(request));
+        service.handle(GroupsGrpc.getMarkSourceMethod(), (request, _) -> mark(request));
+    }
+
+    private SourceMark mark(MarkSourceRequest request) {
+        return resources
+                .links()
+                .find(request.getAdoption())
+                .flatMap(link -> link.proven().mark(request.getLineage()))
+                .orElseThrow(() -> refusal("no proven connection to etcd responds"));
     }
 
     private HostedTenant current(String name, Deadline deadline) throws InterruptedException {

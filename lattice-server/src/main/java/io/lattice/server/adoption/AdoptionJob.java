@@ -29,15 +29,21 @@ final class AdoptionJob implements Runnable {
 
     private final AdoptedTenant tenant;
     private final AdoptionResources resources;
+    private final SourceLink link;
     private final IntPredicate overQuota;
     private final SourceSnapshots snapshots;
     private final AdoptionReporter reporter;
     private Duration pause = PAUSE_MIN;
     private String lastEndpoint = "";
 
-    AdoptionJob(AdoptedTenant tenant, AdoptionResources resources, IntPredicate overQuota) {
+    AdoptionJob(
+            AdoptedTenant tenant,
+            AdoptionResources resources,
+            SourceLink link,
+            IntPredicate overQuota) {
         this.tenant = tenant;
         this.resources = resources;
+        this.link = link;
         this.overQuota = overQuota;
         this.snapshots =
                 new SourceSnapshots(
@@ -97,7 +103,7 @@ final class AdoptionJob implements Runnable {
                 discardPartialCopy();
                 CopyWriter writer = new CopyWriter(tenant, resources, overQuota);
                 new FollowSession(tenant, resources, source, member, writer, snapshots, reporter)
-                        .run();
+                        .run(link);
             }
             new FormerSource(tenant, member, reporter).run();
         }

@@ -8,11 +8,14 @@ import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.HashComparison;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +29,9 @@ final class AdoptionReporter implements Runnable {
     private static final Duration MARK_TIMEOUT = Duration.ofSeconds(10);
 
     private final AdoptedTenant tenant;
+
+    /// Keeps the reports in their order.
+    private final Lock publishing = new ReentrantLock();
 
     /// Guarded by this.
     private final AdoptionReport.Builder report;
@@ -76,7 +82,24 @@ final class AdoptionReporter implements Runnable {
         }
     }
 
+    /// Ends the proofs of all connections to etcd, and returns once that is in the log.
+    void beginLineage() throws InterruptedException {
+        if (tenant.group().has(FeatureLevel.LINEAGES)) {
+            update(known -> known.setLineage(known.getLineage() + 1));
+            publish();
+        }
+    }
+
     private void publish() throws InterruptedException {
+        publishing.lockInterruptibly();
+        try {
+            publishLatest();
+        } finally {
+            publishing.unlock();
+        }
+    }
+
+    private void publishLatest() throws InterruptedException {
         AdoptionReport latest = latest();
         Adoption known = tenant.adoption();
         // The report comes second, because it makes the next leader forget the lag.

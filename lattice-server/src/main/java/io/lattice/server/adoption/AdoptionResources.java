@@ -1,6 +1,8 @@
 package io.lattice.server.adoption;
 
+import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.store.Adoption;
 import io.lattice.raft.ClusterLife;
 import io.lattice.server.config.SourceConfig;
@@ -17,26 +19,36 @@ public record AdoptionResources(
         ScratchFiles scratch,
         int requestBytes,
         Pool leases,
-        ClusterLife life) {
+        GroupCalls groups,
+        ManifestSource manifests,
+        SourceLinks links) {
+
+    ClusterLife life() {
+        return groups.life();
+    }
 
     /// Checks that this cluster has begun an adoption. A restored or forced copy of it must leave that etcd alone.
     void requireOwn(Adoption adoption) throws SourceException {
         if (!owns(adoption)) {
             throw new SourceException(
-                    life.id().isEmpty()
+                    life().id().isEmpty()
                             ? SourceException.Remedy.RETRY
                             : SourceException.Remedy.NONE,
                     "this cluster is a copy or a successor of the one that followed etcd: found the life %s; allowed %s"
-                            .formatted(life.id(), adoption.getLife()));
+                            .formatted(life().id(), adoption.getLife()));
         }
     }
 
     boolean owns(Adoption adoption) {
-        return adoption.getLife().equals(life.id());
+        return adoption.getLife().equals(life().id());
     }
 
     SourceCluster connect(Adoption adoption) throws IOException {
-        return new SourceCluster(sources, adoption);
+        return new SourceCluster(access(adoption));
+    }
+
+    SourceAccess access(Adoption adoption) throws IOException {
+        return new SourceAccess(sources, adoption);
     }
 
     void requireRoomForLeases(int keyspace, long count) throws SourceException {

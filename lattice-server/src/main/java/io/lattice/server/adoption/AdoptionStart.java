@@ -3,10 +3,8 @@ package io.lattice.server.adoption;
 import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupHandlers;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.StartAdoptionRequest;
@@ -30,11 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 
 /// Begins an adoption once every voter of the tenant's group has found that it can follow the source. Thread-safe.
-record AdoptionStart(
-        TenantDirectory directory,
-        GroupCalls groups,
-        ManifestSource manifests,
-        AdoptionResources resources) {
+record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
 
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(15);
 
@@ -85,16 +79,23 @@ record AdoptionStart(
     private long checkOnAllVoters(HostedTenant tenant, StartAdoptionRequest request)
             throws InterruptedException {
         List<Manifest.Replica> voters =
-                Objects.requireNonNull(manifests.current().groups().get(tenant.tenant().group()))
+                Objects.requireNonNull(
+                                resources
+                                        .manifests()
+                                        .current()
+                                        .groups()
+                                        .get(tenant.tenant().group()))
                         .voters();
         Map<Manifest.Replica, CheckSourceReply> replies =
-                groups.callAll(
-                        voters,
-                        GroupsGrpc.getCheckSourceMethod(),
-                        request,
-                        CallOptions.DEFAULT
-                                .withWaitForReady()
-                                .withDeadline(Blocking.deadline(CHECK_TIMEOUT)));
+                resources
+                        .groups()
+                        .callAll(
+                                voters,
+                                GroupsGrpc.getCheckSourceMethod(),
+                                request,
+                                CallOptions.DEFAULT
+                                        .withWaitForReady()
+                                        .withDeadline(Blocking.deadline(CHECK_TIMEOUT)));
         Set<Long> clusterIds = new HashSet<>();
         for (Manifest.Replica voter : voters) {
             CheckSourceReply reply = replies.get(voter);

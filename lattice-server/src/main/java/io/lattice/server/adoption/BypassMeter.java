@@ -56,7 +56,7 @@ final class BypassMeter implements Runnable {
 
     @Override
     public void run() {
-        try (SourceMetrics metrics = source.openMetrics()) {
+        try (SourceMetrics metrics = source.access().openMetrics()) {
             while (true) {
                 long fence = askedFence.get();
                 DirectClients found = check(metrics);
@@ -122,7 +122,8 @@ final class BypassMeter implements Runnable {
         long own = member.equals(followed) ? 1 : 0;
         long streams = Long.MAX_VALUE;
         for (int pages = 1; ; pages++) {
-            EtcdCounters counters = EtcdCounters.parse(metrics.page(member), source.label());
+            EtcdCounters counters =
+                    EtcdCounters.parse(metrics.page(member), source.access().label());
             streams = Math.clamp(counters.streams() - own, 0, streams);
             // A client that makes calls is found anyway, so etcd is spared further pages.
             boolean called =

@@ -1,6 +1,5 @@
 package io.lattice.server.adoption;
 
-import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
@@ -29,10 +28,7 @@ import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -46,7 +42,7 @@ import org.slf4j.LoggerFactory;
 /// Relays the calls of one Raft group's clients to the etcds that their tenants follow. Each call gets a virtual thread,
 /// on which it is a [RelayedCall]. Responses get this node's header, so clients see one cluster before and after the
 /// switch. Thread-safe.
-public final class ClientRelay implements EtcdRelay, AutoCloseable {
+public final class ClientRelay implements EtcdRelay {
     private static final Logger LOG = LoggerFactory.getLogger(ClientRelay.class);
 
     /// The pause between two calls of [#poll].
@@ -61,15 +57,11 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
     private final Supplier<List<Tenant>> tenants;
     private final AdoptionResources resources;
     private final Duration timeout;
-    private final Map<Long, SourceLink> links = new ConcurrentHashMap<>();
     private final PerKeyspace<Semaphore> inFlight =
             new PerKeyspace<>(_ -> new Semaphore(IN_FLIGHT_MAX, true));
 
     /// The keyspaces that have had a write or a keepalive since the last poll.
     private final Set<Integer> used = ConcurrentHashMap.newKeySet();
-
-    /// The adoptions whose links were no longer needed at the last poll. Only the poll uses it.
-    private Set<Long> ended = Set.of();
 
     private interface Work {
         void run(RelayedCall call, Deadline deadline) throws InterruptedException;
@@ -154,6 +146,7 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
             Route route,
             long lease,
             Caller caller,
+            Consumer<AuthState> permit,
             LongConsumer renewed,
             Runnable switched,
             Consumer<ProposalFailure> failed) {
@@ -162,7 +155,8 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                 route.keyspace(),
                 _ -> failed.accept(ProposalFailure.TIMED_OUT),
                 (call, deadline) ->
-                        new RelayedKeepAlive(group, route, lease, caller, call::link, deadline)
+                        new RelayedKeepAlive(
+                                        group, route, lease, caller, permit, call::link, deadline)
                                 .renew()
                                 .ifPresentOrElse(renewed, switched));
     }
@@ -194,13 +188,7 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                 .name("lattice-adopt-relay")
                 .start(() -> {
                     try {
-                        work.run(
-                                new RelayedCall(
-                                        group,
-                                        keyspace,
-                                        adoption -> link(keyspace, adoption),
-                                        deadline),
-                                deadline);
+                        work.run(new RelayedCall(group, keyspace, this::link, deadline), deadline);
                     } catch (InterruptedException e) {
                         failed.accept(
                                 ErrorMapper.status(ProposalFailure.STOPPED)
@@ -212,12 +200,14 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                 });
     }
 
-    private SourceLink link(int keyspace, Adoption adoption) {
+    private SourceLink link(Adoption adoption) {
         if (!resources.owns(adoption)) {
             throw new RefusalException(Refusal.ADOPTING);
         }
-        return links.computeIfAbsent(
-                adoption.getId(), _ -> new SourceLink(resources, adoption, group, keyspace));
+        return resources
+                .links()
+                .find(adoption.getId())
+                .orElseThrow(() -> new RefusalException(Refusal.FENCED));
     }
 
     @SuppressWarnings("unchecked") // A message's builder builds its type.
@@ -232,27 +222,14 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                         .build();
     }
 
-    /// Records which tenants have clients, and closes the links that are no longer needed. Must be called periodically.
+    /// Records which tenants have clients. Must be called periodically.
     public void poll() {
-        Set<Long> running = new HashSet<>();
         for (Tenant tenant : tenants.get()) {
             Keyspace state = group.keyspace(tenant.keyspace());
-            long id = state.residence().getAdoption().getId();
-            boolean hasClients = used.remove(tenant.keyspace());
-            if (state.isAdopting()) {
-                running.add(id);
-                if (hasClients) {
-                    noteClients(tenant, id);
-                }
+            if (used.remove(tenant.keyspace()) && state.isAdopting()) {
+                noteClients(tenant, state.residence().getAdoption().getId());
             }
         }
-        // Waiting for one more poll lets the calls in flight end.
-        ended.stream()
-                .filter(id -> !running.contains(id))
-                .map(links::remove)
-                .filter(Objects::nonNull)
-                .forEach(SourceLink::close);
-        ended = Set.copyOf(Sets.difference(links.keySet(), running));
     }
 
     private void noteClients(Tenant tenant, long adoption) {
@@ -270,10 +247,5 @@ public final class ClientRelay implements EtcdRelay, AutoCloseable {
                                         e);
                             }
                         });
-    }
-
-    @Override
-    public void close() {
-        links.values().forEach(SourceLink::close);
     }
 }

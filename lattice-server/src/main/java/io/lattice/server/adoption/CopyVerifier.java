@@ -82,7 +82,7 @@ final class CopyVerifier {
     void followHashes() {
         repeat(
                 "hashes",
-                Comparators.min(HASH_POLL_PAUSE, source.config().compareInterval()),
+                Comparators.min(HASH_POLL_PAUSE, source.access().config().compareInterval()),
                 this::compareHashes);
     }
 

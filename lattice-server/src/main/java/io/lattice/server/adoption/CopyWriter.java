@@ -56,7 +56,7 @@ final class CopyWriter {
     }
 
     /// Returns the first change of a revision, unless a compaction has removed it.
-    static Optional<KeyChange> firstChange(ReadView view, int keyspace, long revision) {
+    private static Optional<KeyChange> firstChange(ReadView view, int keyspace, long revision) {
         List<KeyChange> found = new ArrayList<>();
         view.passChanges(
                 keyspace,

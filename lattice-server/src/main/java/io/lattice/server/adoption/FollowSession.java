@@ -34,15 +34,13 @@ final class FollowSession {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
     private static final Duration EVENT_WAIT = Duration.ofMillis(200);
 
-    /// After a longer interruption, the endpoints may lead to a restored etcd that was started beside the original.
-    static final long UNSEEN_SECONDS_MAX = 30;
-
     private static final int PROBES_MAX = 3_600;
 
     private final AdoptedTenant tenant;
     private final AdoptionResources resources;
     private final SourceCluster source;
     private final SourceMember member;
+    private final SourceConnection connection;
     private final CopyWriter writer;
     private final SourceSnapshots snapshots;
     private final AdoptionReporter reporter;
@@ -54,7 +52,6 @@ final class FollowSession {
     /// etcd's revisions at earlier times, which the copy has not reached yet.
     private final ArrayDeque<Probe> probes = new ArrayDeque<>();
 
-    private volatile boolean disconnected;
     private long compactRevision;
     private long probeNanos = System.nanoTime();
     private long leasesNanos = probeNanos;
@@ -73,6 +70,7 @@ final class FollowSession {
         this.resources = resources;
         this.source = source;
         this.member = member;
+        this.connection = new SourceConnection(member);
         this.writer = writer;
         this.snapshots = snapshots;
         this.reporter = reporter;
@@ -84,24 +82,34 @@ final class FollowSession {
     }
 
     /// Follows the member, and returns once the tenant has switched.
-    void run() throws IOException, InterruptedException {
-        member.onDisconnect(() -> disconnected = true);
+    void run(SourceLink link) throws IOException, InterruptedException {
+        boolean inStep =
+                writer.isCopied()
+                        && link.proven().isInStep(connection, reporter.latest().getLineage());
         long revision = probe();
         writer.requireUncompacted(compactRevision);
         resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
-        boolean needsSnapshot = needsSnapshot(revision);
+        boolean needsSnapshot = !inStep || needsSnapshot(revision, link);
         // The copy's last revision is read again if etcd still has it, so that the writer can
         // compare it.
         long from = needsSnapshot ? 0 : Math.max(writer.revision(), compactRevision + 1);
         // The watch begins before the snapshot, so that no compaction can come between the two.
         try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
-            requireSameConnection();
+            connection.requireOpen();
             if (needsSnapshot) {
                 LOG.info("tenant {} copies a snapshot of {}", tenant.name(), member.endpoint());
                 if (!writer.isCopied()) {
                     reporter.update(AdoptionReport.Builder::clearFailure);
                 }
-                snapshots.fetch(member, this::load);
+                snapshots.fetch(
+                        member,
+                        snapshot -> {
+                            load(snapshot, inStep);
+                            noteProven(link);
+                            hashes.offer(snapshot);
+                        });
+            } else {
+                noteProven(link);
             }
             LOG.info(
                     "tenant {} follows {} from revision {}",
@@ -170,28 +178,35 @@ final class FollowSession {
         writer.boundary(revision, member.compactRevision(compactRevision));
         reporter.update(report -> report.setRevision(revision));
         leases.complete(deadline);
+        connection.requireOpen();
         if (feed.hasEnded()) {
-            // Only the watch shows that this is still the process whose history was checked.
+            // Behind a proxy, only the watch shows that this is still the checked process.
             throw new SourceException("the watch of %s has ended".formatted(member.endpoint()));
         }
     }
 
-    /// A snapshot also proves that etcd was not restored. Only a large etcd that was seen a moment ago is spared that,
-    /// and only if this member was running then. A restore restarts every member.
-    private boolean needsSnapshot(long revision) throws InterruptedException {
-        Instant seen = Instant.ofEpochSecond(reporter.latest().getCurrentSecond());
-        return !writer.isCopied()
-                || revision - writer.revision() > REPLAYED_REVISIONS_MAX
-                || hashes.isSmall()
-                || seen.plusSeconds(UNSEEN_SECONDS_MAX).isBefore(Instant.now())
-                || source.runningSince(member, member.status().getHeader().getMemberId())
-                        .isAfter(seen);
+    private void noteProven(SourceLink link) {
+        link.proven().add(connection, reporter.latest().getLineage());
     }
 
-    private void load(SnapshotExport snapshot) throws IOException, InterruptedException {
+    /// Returns whether even a connection that is in step needs a snapshot. A large etcd is spared that if the member's
+    /// process is a known one, because a proxy may keep all connections open while etcd is replaced.
+    private boolean needsSnapshot(long revision, SourceLink link) throws InterruptedException {
+        return revision - writer.revision() > REPLAYED_REVISIONS_MAX
+                || hashes.isSmall()
+                || source.access().process(member).filter(link::knowsProcess).isEmpty();
+    }
+
+    private void load(SnapshotExport snapshot, boolean inStep)
+            throws IOException, InterruptedException {
         writer.requireUncompacted(snapshot.compactRevision());
         if (writer.isCopied()) {
             hashes.requireSameHistory(snapshot, writer.completeRevision());
+            connection.requireOpen();
+            if (!inStep) {
+                // The former etcd may still be running, and a node may still be connected to it.
+                reporter.beginLineage();
+            }
         }
         snapshot.all(record -> {
             try {
@@ -201,7 +216,6 @@ final class FollowSession {
                 throw new IOException("the copy was interrupted", e);
             }
         });
-        hashes.offer(snapshot);
     }
 
     private void append(ChangeFeed feed) throws IOException, InterruptedException {
@@ -218,6 +232,7 @@ final class FollowSession {
     private void commit() throws IOException, InterruptedException {
         Users users = verifier.changedUsers();
         if (users != null) {
+            connection.requireOpen();
             writer.users(users);
         }
         writer.boundary(
@@ -263,7 +278,7 @@ final class FollowSession {
                     "found the Raft index %d; allowed %d or more"
                             .formatted(status.getRaftIndex(), knownIndex));
         }
-        requireSameConnection();
+        connection.requireOpen();
         if (!SourceCluster.alarms(status).isEmpty()) {
             // The request of an aborted switch may have arrived late.
             SourceFence.liftAborted(member, tenant.adoption());
@@ -281,13 +296,6 @@ final class FollowSession {
         }
         probeNanos = System.nanoTime() + PROBE_PAUSE.toNanos();
         return revision;
-    }
-
-    /// A channel reconnects by itself, and may then reach a process whose history was not checked.
-    private void requireSameConnection() throws SourceException {
-        if (disconnected) {
-            throw new SourceException(member.endpoint() + ": the connection was interrupted");
-        }
     }
 
     private void requireDelivery(ChangeFeed feed, long revision) throws SourceException {

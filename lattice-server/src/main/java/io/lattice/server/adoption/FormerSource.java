@@ -27,10 +27,11 @@ record FormerSource(AdoptedTenant tenant, SourceMember member, AdoptionReporter 
         while (true) {
             SourceFence.requireUnchanged(member, done);
             if (!reporter.latest().getSettled()) {
-                if (isFenced()) {
+                boolean fenced = isFenced();
+                if (fenced) {
                     SourceFence.seal(member, done);
                 }
-                settle(done.getRevision());
+                settle(done.getRevision(), fenced);
             }
             if (!isFenced()) {
                 throw new SourceException(
@@ -45,13 +46,13 @@ record FormerSource(AdoptedTenant tenant, SourceMember member, AdoptionReporter 
         return SourceFence.count(member.status()) > 0;
     }
 
-    private void settle(long revision) throws InterruptedException {
+    private void settle(long revision, boolean fenced) throws InterruptedException {
         StateStore store = tenant.group().store();
         // The view comes first, because a client's compaction would make the hashes incomparable.
         try (ReadView view = store.view()) {
-            for (List<Long> ids :
-                    Lists.partition(
-                            new LeaseReader(view, tenant.keyspace()).ids(), LEASES_PER_STEP)) {
+            // An etcd without the fence may be a restored one, whose leases nobody has renewed.
+            List<Long> leases = fenced ? new LeaseReader(view, tenant.keyspace()).ids() : List.of();
+            for (List<Long> ids : Lists.partition(leases, LEASES_PER_STEP)) {
                 inheritTimes(ids);
             }
             HashKVResponse theirs = member.hash(0);

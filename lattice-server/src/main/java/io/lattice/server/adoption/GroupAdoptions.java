@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.function.IntPredicate;
@@ -20,8 +21,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs the work that the adoptions in one Raft group need. The leader follows etcd or deletes a cancelled copy. Every
-/// member then gives back that copy's disk space. Thread-safe.
+/// Runs the work that the adoptions in one Raft group need. Every member keeps a link to etcd. The leader follows etcd
+/// or deletes a cancelled copy. Every member then gives back that copy's disk space. Thread-safe.
 public final class GroupAdoptions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAdoptions.class);
 
@@ -36,6 +37,7 @@ public final class GroupAdoptions implements AutoCloseable {
 
     // Guarded by this.
     private final Map<Work, Thread> jobs = new HashMap<>();
+    private final Map<Long, SourceLink> links = new HashMap<>();
     private Set<Work> seen = Set.of();
     private boolean closed;
 
@@ -65,12 +67,12 @@ public final class GroupAdoptions implements AutoCloseable {
             Keyspace state = group.keyspace(tenant.keyspace());
             if (state.residence().hasAdoption()) {
                 Adoption adoption = state.residence().getAdoption();
-                present.add(
-                        new Work(
-                                AdoptedTenant.of(tenant, group, adoption.getId()),
-                                adoption.getCancelled()));
+                AdoptedTenant adopted = AdoptedTenant.of(tenant, group, adoption.getId());
+                present.add(new Work(adopted, adoption.getCancelled()));
+                links.computeIfAbsent(adopted.id(), _ -> openLink(adopted, tenant.group()));
             }
         }
+        closeLinksExcept(present);
         seen.stream()
                 .map(Work::tenant)
                 .filter(tenant ->
@@ -88,11 +90,34 @@ public final class GroupAdoptions implements AutoCloseable {
         due.forEach(work -> jobs.computeIfAbsent(work, this::start));
     }
 
+    private SourceLink openLink(AdoptedTenant tenant, String groupName) {
+        ProvenConnections proven =
+                new ProvenConnections(new PeerMarks(resources, groupName, tenant.id()));
+        SourceLink link = new SourceLink(tenant, resources, proven);
+        resources.links().add(tenant.id(), link);
+        return link;
+    }
+
+    private void closeLinksExcept(Set<Work> present) {
+        Map.copyOf(links)
+                .forEach((id, link) -> {
+                    if (present.stream().noneMatch(work -> work.tenant().id() == id)) {
+                        links.remove(id);
+                        resources.links().remove(link);
+                        link.close();
+                    }
+                });
+    }
+
     private Thread start(Work work) {
         Runnable job =
                 work.cancelled()
                         ? () -> delete(work.tenant())
-                        : new AdoptionJob(work.tenant(), resources, overQuota);
+                        : new AdoptionJob(
+                                work.tenant(),
+                                resources,
+                                Objects.requireNonNull(links.get(work.tenant().id())),
+                                overQuota);
         return Thread.ofPlatform().name("lattice-adopt").daemon().start(job);
     }
 
@@ -119,11 +144,12 @@ public final class GroupAdoptions implements AutoCloseable {
         });
     }
 
-    /// Interrupts the jobs.
+    /// Interrupts the jobs, and closes the links.
     @Override
     public synchronized void close() {
         closed = true;
         jobs.values().forEach(Thread::interrupt);
+        closeLinksExcept(Set.of());
         reclaims.shutdownNow();
     }
 }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class HashComparer {
     private static final Logger LOG = LoggerFactory.getLogger(HashComparer.class);
 
-    static final long SMALL_BYTES_MAX = 32 << 20;
+    private static final long SMALL_BYTES_MAX = 32 << 20;
     private static final Duration POLL_PAUSE = Duration.ofMillis(50);
 
     private final AdoptedTenant tenant;
@@ -109,7 +109,7 @@ final class HashComparer {
     }
 
     private long intervalSeconds() {
-        return source.config().compareInterval().toSeconds();
+        return source.access().config().compareInterval().toSeconds();
     }
 
     /// Asks for etcd's newest revision, because it may respond to a given one with a hash from before its last compaction.
@@ -180,7 +180,7 @@ final class HashComparer {
     }
 
     private void report(HashComparison.Builder found) {
-        reporter.noteComparison(found, member, source.config().compareInterval());
+        reporter.noteComparison(found, member, source.access().config().compareInterval());
     }
 
     /// Adds the hashes of etcd's members, which may differ from each other. Only one of them works at a time.

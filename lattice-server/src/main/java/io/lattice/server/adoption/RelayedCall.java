@@ -42,6 +42,9 @@ final class RelayedCall {
 
     private static final Duration FAILING_POSITION_TIMEOUT = Duration.ofMillis(250);
 
+    /// Calls are held while the copy is further behind.
+    private static final long LAG_SECONDS_MAX = 30;
+
     /// How long a compaction waits for the copy, which holds compactions back while the hashes are compared.
     private static final Duration COMPACTED_WAIT = Duration.ofSeconds(2);
 
@@ -124,7 +127,7 @@ final class RelayedCall {
         boolean admitted =
                 optional
                         ? answer.isEmpty() || answer.get().position().admitsLike(users)
-                        : answer.isPresent() && answer.get().confirms(users);
+                        : answer.isPresent() && link.confirms(answer.get(), users);
         if (!admitted) {
             throw new RefusalException(Refusal.FENCED);
         }
@@ -160,16 +163,12 @@ final class RelayedCall {
         SourceLink.Answer answer =
                 link.await(asked, Blocking.deadline(POSITION_TIMEOUT).minimum(deadline))
                         .orElseThrow(() -> new RefusalException(Refusal.FENCED));
+        if (!link.isProven(answer.connection()) || !link.confirms(answer, before.auth())) {
+            throw new RefusalException(Refusal.FENCED);
+        }
         if (answer.position().revision() < before.completeRevision()) {
-            // etcd was restored, and the leader is about to notice.
+            // etcd has lost data, and the leader is about to notice.
             throw new RefusalException(Refusal.NOT_RELAYED);
-        }
-        if (!answer.confirms(before.auth())) {
-            throw new RefusalException(Refusal.FENCED);
-        }
-        if (!answer.connection().continuesCopy(deadline)) {
-            answer.connection().noteFailure();
-            throw new RefusalException(Refusal.FENCED);
         }
         return answer;
     }
@@ -188,7 +187,7 @@ final class RelayedCall {
 
     /// Makes sure that etcd still decides, because this node may have missed a switch, and that the copy can check the
     /// client's permissions. Returns the connection to use.
-    private RelayConnection admit(Keyspace before) throws InterruptedException {
+    private SourceConnection admit(Keyspace before) throws InterruptedException {
         // A held call is repeated often, and needs no read index for that.
         requireRelaying(before);
         SourceLink link = link(before);
@@ -201,7 +200,7 @@ final class RelayedCall {
         }
         Keyspace after = state();
         requireRelaying(after);
-        if (!link(after).equals(link)) {
+        if (!link(after).equals(link) || !link.isProven(answer.connection())) {
             throw new RefusalException(Refusal.FENCED);
         }
         return answer.connection();
@@ -223,7 +222,7 @@ final class RelayedCall {
                 report.getUsersOutdated()
                         || !report.getFailure().isEmpty()
                         || Instant.now().getEpochSecond() - report.getCurrentSecond()
-                                > FollowSession.UNSEEN_SECONDS_MAX;
+                                > LAG_SECONDS_MAX;
         if (doubtful && !report.getStopped()) {
             throw new RefusalException(Refusal.FENCED);
         }
@@ -236,7 +235,7 @@ final class RelayedCall {
             awaitCurrent();
         }
         Keyspace admitted = state();
-        RelayConnection connection = admit(admitted);
+        SourceConnection connection = admit(admitted);
         RelayedWrite<?, ?> write = RelayedWrite.of(command);
         try (ReadView view = group.store().view()) {
             RelayedWrite.authorize(command, view);
@@ -252,14 +251,14 @@ final class RelayedCall {
                             Blocking.deadline(COMPACTED_WAIT));
         } else {
             awaitCopied(
-                    admitted.residence().getAdoption().getId(),
+                    admitted.residence().getAdoption(),
                     header(response).getRevision(),
                     admitted.completeRevision());
         }
         return response;
     }
 
-    private void awaitCopied(long adoption, long revision, long before)
+    private void awaitCopied(Adoption admitted, long revision, long before)
             throws InterruptedException {
         awaitState(state -> !state.isFollowing() || state.completeRevision() >= revision, deadline);
         Keyspace state = state();
@@ -267,7 +266,8 @@ final class RelayedCall {
         long copied =
                 state.hasSwitched() ? known.getAttempt().getRevision() : state.completeRevision();
         // The copy may have been cancelled, etcd restored, or the fence lifted.
-        if (known.getId() != adoption
+        if (known.getId() != admitted.getId()
+                || known.getReport().getLineage() != admitted.getReport().getLineage()
                 || known.getCancelled()
                 || revision < before
                 || revision > copied) {
@@ -278,18 +278,18 @@ final class RelayedCall {
     /// Has etcd answer a question that changes nothing.
     <Q, A> A ask(MethodDescriptor<Q, A> method, Q request, Runnable permit)
             throws InterruptedException {
-        RelayConnection connection = admit(state());
+        SourceConnection connection = admit(state());
         permit.run();
         return send(connection, method, request, deadline);
     }
 
     private static <Q, A extends Message> A send(
-            RelayConnection connection, RelayedWrite<Q, A> write, Deadline until) {
+            SourceConnection connection, RelayedWrite<Q, A> write, Deadline until) {
         return send(connection, write.method(), write.request(), until);
     }
 
     private static <Q, A> A send(
-            RelayConnection connection, MethodDescriptor<Q, A> method, Q request, Deadline until) {
+            SourceConnection connection, MethodDescriptor<Q, A> method, Q request, Deadline until) {
         if (!connection.isOpen()) {
             throw new RefusalException(Refusal.FENCED);
         }

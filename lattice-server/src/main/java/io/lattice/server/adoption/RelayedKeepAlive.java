@@ -11,16 +11,14 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.lease.LeaseReader;
-import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Caller;
-import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,12 +26,14 @@ import org.slf4j.LoggerFactory;
 /// Renews one lease in a followed etcd. Unlike a [RelayedCall], it does not wait for the copy, because that would cost
 /// locks. It blocks and fails in the same way.
 ///
+/// @param permit checks the caller against the users, which may have changed since the keepalive arrived
 /// @param links returns the link for a state of the tenant, or refuses the keepalive
 record RelayedKeepAlive(
         GroupHandle group,
         Route route,
         long lease,
         Caller caller,
+        Consumer<AuthState> permit,
         Function<Keyspace, SourceLink> links,
         Deadline deadline) {
     private static final Logger LOG = LoggerFactory.getLogger(RelayedKeepAlive.class);
@@ -48,7 +48,7 @@ record RelayedKeepAlive(
                 throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
             }
             SourceLink link = links.apply(before);
-            AuthState users = authorize();
+
             Future<Optional<SourceLink.Answer>> asked = link.ask();
             Blocking.catchUp(group, deadline);
             if (!state().admits(route.epoch())) {
@@ -56,7 +56,9 @@ record RelayedKeepAlive(
             }
             Optional<SourceLink.Answer> answer = link.await(asked, memberDeadline());
             OptionalLong ttl =
-                    answer.isPresent() ? renewOnce(answer.get(), users) : OptionalLong.empty();
+                    answer.isPresent() && answer.get().connection().awaitCompared(memberDeadline())
+                            ? renewOnce(link, answer.get())
+                            : OptionalLong.empty();
             // A fenced etcd still renews leases, so its response counts only before the switch.
             Blocking.catchUp(group, deadline);
             if (ttl.isPresent() && state().isAdopting()) {
@@ -70,28 +72,12 @@ record RelayedKeepAlive(
         return group.keyspace(route.keyspace());
     }
 
-    /// Checks the caller against the copy's users, and returns those. They may have changed since the keepalive arrived.
-    private AuthState authorize() {
-        try (ReadView view = group.store().view()) {
-            AuthState users = view.auth(route.keyspace());
-            Permissions permissions = caller.permissions(users);
-            if (users.enabled()
-                    && (permissions.user() != null
-                            || permissions.lease(
-                                            lease,
-                                            new LeaseReader(view, route.keyspace())::allWithin)
-                                    != null)) {
-                throw new RefusalException(Refusal.PERMISSION_DENIED);
-            }
-            return users;
-        }
-    }
-
     /// Returns empty if the member fails.
-    private OptionalLong renewOnce(SourceLink.Answer answer, AuthState users)
-            throws InterruptedException {
+    private OptionalLong renewOnce(SourceLink link, SourceLink.Answer answer) {
+        AuthState users = state().auth();
+        permit.accept(users);
         try {
-            if (!isStillAdmitted(answer, users)) {
+            if (!isStillAdmitted(link, answer, users)) {
                 throw new RefusalException(Refusal.PERMISSION_DENIED);
             }
             return OptionalLong.of(
@@ -109,11 +95,10 @@ record RelayedKeepAlive(
     }
 
     /// Only a snapshot shows whose password has changed, so no token counts until changed users are copied.
-    private boolean isStillAdmitted(SourceLink.Answer answer, AuthState users)
-            throws InterruptedException {
+    private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
         SourcePosition position = answer.position();
         return !position.authEnabled()
-                || answer.confirms(users)
+                || link.confirms(answer, users)
                 || (users.enabled()
                         && caller.isCertified()
                         && answer.connection()

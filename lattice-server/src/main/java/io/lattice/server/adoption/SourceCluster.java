@@ -2,44 +2,19 @@ package io.lattice.server.adoption;
 
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.security.CommandTls;
 import io.lattice.proto.etcdserverpb.AlarmType;
-import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
-import io.lattice.proto.store.Adoption;
-import io.lattice.raft.files.TextFiles;
-import io.lattice.server.backup.objects.FileFailures;
-import io.lattice.server.config.SourceConfig;
-import io.netty.handler.ssl.SslContext;
-import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The connections to all configured members of an etcd. It finds out what responds there. Thread-safe.
 final class SourceCluster implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
-
     private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
 
-    /// Relayed clients wait for a survey, so a silent endpoint must not hold it up for long.
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-
-    private final SourceConfig config;
-    private final @Nullable SslContext tls;
-    private final String label;
+    private final SourceAccess access;
     private final List<SourceMember> members;
 
     /// What an endpoint has responded.
@@ -55,78 +30,14 @@ final class SourceCluster implements AutoCloseable {
         }
     }
 
-    /// Reads the files of a source, without connecting yet.
-    SourceCluster(Map<String, SourceConfig> sources, Adoption adoption) throws IOException {
-        String name = adoption.getSource();
-        SourceConfig found = sources.get(name);
-        if (found == null) {
-            throw new SourceException(
-                    "found no section [sources.%s] in its configuration; allowed %s"
-                            .formatted(
-                                    name,
-                                    sources.isEmpty()
-                                            ? "a source that it had at its start"
-                                            : String.join(", ", new TreeSet<>(sources.keySet()))));
-        }
-        boolean secure =
-                found.endpoints().stream().anyMatch(url -> "https".equals(url.getScheme()));
-        this.label = "lattice-%x".formatted(adoption.getId());
-        this.tls =
-                secure
-                        ? CommandTls.context(found.ca(), found.certificate(), found.key(), true)
-                        : null;
-        AuthenticateRequest login = login(found);
-        this.config = found;
-        this.members =
-                found.endpoints().stream()
-                        .map(url -> new SourceMember(url, tls, login, label))
-                        .toList();
+    /// Creates the connections, without connecting yet.
+    SourceCluster(SourceAccess access) {
+        this.access = access;
+        this.members = access.config().endpoints().stream().map(access::connect).toList();
     }
 
-    private static @Nullable AuthenticateRequest login(SourceConfig config) throws IOException {
-        Path file = config.password();
-        if (file == null) {
-            return null;
-        }
-        try {
-            String password =
-                    TextFiles.read(file, StandardCharsets.UTF_8).lines().findFirst().orElse("");
-            return AuthenticateRequest.newBuilder()
-                    .setName(config.user())
-                    .setPassword(password)
-                    .build();
-        } catch (CharacterCodingException e) {
-            throw new IOException(file + ": found another encoding; allowed UTF-8", e);
-        } catch (IOException e) {
-            throw new IOException(file + ": " + FileFailures.reason(e), e);
-        }
-    }
-
-    SourceConfig config() {
-        return config;
-    }
-
-    /// Returns the label of the adoption's own calls in etcd's metrics.
-    String label() {
-        return label;
-    }
-
-    /// Returns a reader of the members' metrics. The caller closes it.
-    SourceMetrics openMetrics() {
-        return new SourceMetrics(tls);
-    }
-
-    /// Returns a time since which a member's process has certainly been running. That is now if its metrics do not tell.
-    ///
-    /// @param id the member's ID, because a proxy may lead to the metrics of another one
-    Instant runningSince(SourceMember member, long id) throws InterruptedException {
-        try (SourceMetrics metrics = openMetrics()) {
-            Duration uptime = metrics.uptime(member, id);
-            return Instant.now().minus(uptime);
-        } catch (IOException e) {
-            LOG.debug("{} counts as restarted", member.endpoint(), e);
-            return Instant.now();
-        }
+    SourceAccess access() {
+        return access;
     }
 
     List<SourceMember> members() {
@@ -140,7 +51,7 @@ final class SourceCluster implements AutoCloseable {
 
     private static Survey survey(SourceMember member) throws InterruptedException {
         try {
-            member.awaitConnection(Blocking.deadline(CONNECT_TIMEOUT));
+            member.awaitConnection();
             member.logIn();
             StatusResponse status = member.status();
             String problem = problem(member, status);

@@ -37,7 +37,6 @@ import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
-import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.proto.etcdserverpb.StatusRequest;
@@ -64,6 +63,9 @@ import org.jspecify.annotations.Nullable;
 final class SourceMember implements AutoCloseable {
 
     static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
+
+    /// Relayed clients may be waiting, so a silent endpoint is given up soon.
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration CONNECT_POLL_PAUSE = Duration.ofMillis(5);
@@ -133,7 +135,8 @@ final class SourceMember implements AutoCloseable {
     }
 
     /// Fails unless the connection is opened or refused in time. A call then gives the reason of a refusal.
-    void awaitConnection(Deadline deadline) throws InterruptedException {
+    void awaitConnection() throws InterruptedException {
+        Deadline deadline = Blocking.deadline(CONNECT_TIMEOUT);
         while (!isConnected()
                 && connection.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
             if (deadline.isExpired()) {
@@ -145,10 +148,6 @@ final class SourceMember implements AutoCloseable {
 
     /// Gets a token, if there is a password and etcd has authentication enabled.
     void logIn() {
-        logIn(CALL_TIMEOUT);
-    }
-
-    void logIn(Duration timeout) {
         if (login == null) {
             return;
         }
@@ -158,7 +157,7 @@ final class SourceMember implements AutoCloseable {
                             ClientCalls.blockingUnaryCall(
                                             connection,
                                             AuthGrpc.getAuthenticateMethod(),
-                                            within(timeout),
+                                            within(CALL_TIMEOUT),
                                             login)
                                     .getToken());
         } catch (StatusRuntimeException e) {
@@ -211,8 +210,7 @@ final class SourceMember implements AutoCloseable {
                                 KVGrpc.getRangeMethod(),
                                 within(timeout),
                                 probe().build());
-                return new SourcePosition(
-                        read.getHeader().getMemberId(), read.getHeader().getRevision(), false, 0);
+                return new SourcePosition(read.getHeader().getRevision(), false, 0);
             } catch (StatusRuntimeException e) {
                 if (!is(e, Refusal.INVALID_TOKEN)) {
                     throw named(e);
@@ -228,20 +226,12 @@ final class SourceMember implements AutoCloseable {
             alwaysChecksTokens = true;
         }
         return new SourcePosition(
-                auth.getHeader().getMemberId(),
-                auth.getHeader().getRevision(),
-                auth.getEnabled(),
-                auth.getAuthRevision());
+                auth.getHeader().getRevision(), auth.getEnabled(), auth.getAuthRevision());
     }
 
     /// Returns the cluster's current revision, linearizably.
     long revision() {
-        return header(CALL_TIMEOUT).getRevision();
-    }
-
-    /// Returns the header of a linearizable read.
-    ResponseHeader header(Duration timeout) {
-        return call(KVGrpc.getRangeMethod(), probe().build(), timeout).getHeader();
+        return call(KVGrpc.getRangeMethod(), probe().build()).getHeader().getRevision();
     }
 
     /// Returns the number of the cluster's members, including learners.
@@ -450,6 +440,11 @@ final class SourceMember implements AutoCloseable {
                                         ? "; allowed a login or a certificate with the role root"
                                         : ""))
                 .asRuntimeException();
+    }
+
+    /// Closes the connection once the calls in flight have ended.
+    void closeGracefully() {
+        connection.shutdown();
     }
 
     @Override

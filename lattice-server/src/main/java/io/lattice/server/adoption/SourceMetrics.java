@@ -1,8 +1,6 @@
 package io.lattice.server.adoption;
 
 import com.google.common.base.Throwables;
-import com.google.common.primitives.Doubles;
-import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -11,13 +9,13 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +24,8 @@ final class SourceMetrics implements AutoCloseable {
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(3);
     private static final int PAGE_BYTES_MAX = 8 << 20;
 
-    private static final Pattern START = Pattern.compile("(?m)^process_start_time_seconds (\\S+)$");
+    private static final Pattern PROCESS =
+            Pattern.compile("(?m)^(etcd_server_id\\{|process_start_time_seconds ).*$");
 
     private final HttpClient http;
 
@@ -40,32 +39,17 @@ final class SourceMetrics implements AutoCloseable {
                         .build();
     }
 
-    String page(SourceMember member) throws IOException, InterruptedException {
-        return fetch(member).body();
-    }
-
-    /// Returns a lower bound of the age of a member's process. Both of its ends come from the member's own clock.
-    Duration uptime(SourceMember member, long id) throws IOException, InterruptedException {
-        HttpResponse<String> page = fetch(member);
-        Matcher sample = START.matcher(page.body());
-        Double start = sample.find() ? Doubles.tryParse(sample.group(1)) : null;
-        Optional<Long> nowMs =
-                page.headers()
-                        .firstValue("Date")
-                        .map(DateFormatter::parseHttpDate)
-                        .map(date -> date.toInstant().toEpochMilli());
-        if (start == null
-                || nowMs.isEmpty()
-                || !page.body().contains("etcd_server_id{server_id=\"%x\"}".formatted(id))) {
-            throw new SourceException(
-                    "found metrics without the start time of member %x".formatted(id));
+    /// Returns the lines with a member's ID and the start time of its process.
+    String process(SourceMember member) throws IOException, InterruptedException {
+        List<String> lines =
+                PROCESS.matcher(page(member)).results().map(MatchResult::group).toList();
+        if (lines.size() != 2) {
+            throw new SourceException("found metrics without a member's ID and start time");
         }
-        // Linux rounds the time of its boot down to a second, and the start is relative to that.
-        return Duration.ofMillis(Math.max(0, nowMs.get() - (long) ((start + 1) * 1000)));
+        return String.join("\n", lines);
     }
 
-    private HttpResponse<String> fetch(SourceMember member)
-            throws IOException, InterruptedException {
+    String page(SourceMember member) throws IOException, InterruptedException {
         URI url = URI.create(member.endpoint()).resolve("/metrics");
         Future<HttpResponse<String>> sent =
                 http.sendAsync(
@@ -79,7 +63,7 @@ final class SourceMetrics implements AutoCloseable {
                         "%s: found the status %d; allowed 200"
                                 .formatted(url, response.statusCode()));
             }
-            return response;
+            return response.body();
         } catch (TimeoutException e) {
             throw new IOException(url + ": no response in time", e);
         } catch (ExecutionException e) {

@@ -188,8 +188,7 @@ final class ClusterAccess implements AutoCloseable {
 
     /// Serves the calls about adoptions. This must precede [#offer].
     void offerAdoptions(AdoptionResources resources) {
-        new AdoptionHandlers(parts.directory(), client, manifests.source(), resources)
-                .addTo(service);
+        new AdoptionHandlers(parts.directory(), resources).addTo(service);
     }
 
     /// Lets other nodes describe this one to their clients.

@@ -302,6 +302,5 @@ final class GroupApi {
     void stop() {
         polls.forEach(PeriodicTask::stop);
         authentication.stop();
-        relay.close();
     }
 }

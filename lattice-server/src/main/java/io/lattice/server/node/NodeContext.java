@@ -9,6 +9,7 @@ import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.server.adoption.AdoptionResources;
 import io.lattice.server.adoption.ScratchFiles;
+import io.lattice.server.adoption.SourceLinks;
 import io.lattice.server.config.LatticeConfig;
 import java.time.Duration;
 
@@ -25,7 +26,8 @@ record NodeContext(
         NodeThreads threads,
         TenantPools tenantPools,
         ActiveReads reads,
-        Passwords passwords) {
+        Passwords passwords,
+        SourceLinks sourceLinks) {
     /// How often idle streams are checked for clients that have lost access.
     static final Duration ACCESS_POLL_PAUSE = Duration.ofMillis(500);
 
@@ -40,7 +42,9 @@ record NodeContext(
                 new ScratchFiles(config.paths().dataDir()),
                 RequestSize.bytesMax(config),
                 pools().of(Limit.LEASES),
-                access.adminParts().groups().life());
+                access.adminParts().groups(),
+                manifests,
+                sourceLinks);
     }
 
     /// Returns a task whose failures are logged.

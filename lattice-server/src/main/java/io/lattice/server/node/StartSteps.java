@@ -15,6 +15,7 @@ import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.connections.OpenFiles;
+import io.lattice.server.adoption.SourceLinks;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.backup.shipping.ErasureMarker;
 import io.lattice.server.catalog.Manifests;
@@ -131,7 +132,8 @@ final class StartSteps {
                 threads,
                 tenantPools,
                 reads,
-                passwords);
+                passwords,
+                new SourceLinks());
     }
 
     /// Locks the node's directories and opens the Raft port.

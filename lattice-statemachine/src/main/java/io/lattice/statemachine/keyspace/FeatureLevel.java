@@ -31,11 +31,14 @@ public final class FeatureLevel {
     /// The level from which a tenant may follow a running etcd.
     public static final int ADOPTIONS = 6;
 
+    /// The level from which an adoption's report has a lineage, and all members prove each other's connections to etcd.
+    public static final int LINEAGES = 7;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return ADOPTIONS;
+        return LINEAGES;
     }
 }

@@ -1,0 +1,79 @@
+package io.lattice.it.adoption;
+
+import io.lattice.it.cluster.TestCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A TCP proxy whose target can change, like the address behind a name.
+final class Forwarder implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
+
+    private final ServerSocket entrance = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+    private volatile URI target;
+
+    Forwarder(TestCluster server) throws IOException {
+        target = URI.create(server.clientUrl(0));
+        Thread.ofVirtual().start(this::accept);
+    }
+
+    String url() {
+        return "http://127.0.0.1:" + entrance.getLocalPort();
+    }
+
+    /// Leads new connections to another server. The open ones stay.
+    void redirect(TestCluster server) {
+        target = URI.create(server.clientUrl(0));
+    }
+
+    void disconnect() throws IOException {
+        for (Socket socket : List.copyOf(sockets)) {
+            socket.close();
+        }
+    }
+
+    private void accept() {
+        try {
+            while (true) {
+                Socket client = entrance.accept();
+                sockets.add(client);
+                Thread.ofVirtual().start(() -> forward(client));
+            }
+        } catch (IOException e) {
+            LOG.debug("the proxy is closed", e);
+        }
+    }
+
+    private void forward(Socket client) {
+        try (client;
+                Socket server = new Socket(target.getHost(), target.getPort())) {
+            Thread.ofVirtual().start(() -> copy(server, client));
+            copy(client, server);
+        } catch (IOException e) {
+            LOG.debug("the target refuses a connection", e);
+        }
+    }
+
+    private static void copy(Socket from, Socket to) {
+        try (to) {
+            to.setTcpNoDelay(true);
+            from.getInputStream().transferTo(to.getOutputStream());
+        } catch (IOException e) {
+            LOG.debug("a connection has ended", e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        entrance.close();
+        disconnect();
+    }
+}
