@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A change of etcd's users holds in the copy at once, although it is copied later.
@@ -157,6 +158,54 @@ class ChangedUsersTest {
         assertThatThrownBy(() -> trial.token("gone", "one"))
                 .hasMessageContaining("authentication failed");
         assertThat(trial.etcd().client(0).revision()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"etcd-3.5, true", "etcd, false"})
+    void aTokenKeepsItsLeaseWhileVisibleChangesExplainEveryRevision(
+            String program, boolean recreated) throws Exception {
+        Trial trial =
+                follow(
+                        "visible",
+                        program,
+                        "role add root",
+                        "role add old",
+                        "user add gone:one",
+                        "user add app:one",
+                        "user grant-role app root",
+                        "auth enable");
+        trial.etcd().client(0).grantWithKeys(7, 600, "none", 0);
+        trial.blockSnapshots();
+
+        try (Witness holder = new Witness(trial.as("app", "one", 0))) {
+            for (String change :
+                    List.of(
+                            "user add other:two",
+                            "role add new",
+                            "role grant-permission new read k",
+                            "role grant-permission old read k",
+                            "user grant-role other new",
+                            "user grant-role app old",
+                            "user delete gone")) {
+                trial.etcdctl(change.split(" "));
+                assertThat(holder.renew(7)).as(change).isEqualTo(600);
+            }
+
+            if (recreated) {
+                trial.etcdctl("user", "delete", "app");
+                trial.etcdctl("user", "add", "app:two");
+                trial.etcdctl("user", "grant-role", "app", "root");
+            } else {
+                var _ =
+                        users(trial)
+                                .userChangePassword(
+                                        AuthUserChangePasswordRequest.newBuilder()
+                                                .setName("app")
+                                                .setPassword("two")
+                                                .build());
+            }
+            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
+        }
     }
 
     @Test

@@ -1,56 +1,55 @@
 package io.lattice.server.adoption;
 
+import com.google.common.base.Suppliers;
 import io.grpc.StatusRuntimeException;
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
-import io.lattice.proto.etcdserverpb.AuthGrpc;
-import io.lattice.proto.etcdserverpb.AuthRoleGetRequest;
-import io.lattice.proto.etcdserverpb.AuthUserGetRequest;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Refusal;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
-/// Asks etcd whether single users still have the permissions that the copy knows. Their certificates can then renew leases
-/// while the changed users are being copied. It remembers one answer for each user of the copy. Thread-safe.
+/// Asks etcd what the copy's users have kept up to a later revision of its users. They can then renew leases while the
+/// changes are being copied. It remembers the answers. Thread-safe.
 final class KeptAccess {
-    // Guarded by this.
-    private Map<String, Boolean> answers = new ConcurrentHashMap<>();
-    private long answeredRevision;
+    private final SourceMember member;
+    private final AuthState copied;
+    private final long authRevision;
+    private final Map<String, Boolean> permissions = new ConcurrentHashMap<>();
+    private final Supplier<Boolean> passwords;
 
-    /// Returns whether a user has lost neither its account nor a permission at a revision of etcd's users.
-    boolean test(SourceMember member, long authRevision, AuthState copied, String name) {
+    KeptAccess(SourceMember member, AuthState copied, long authRevision) {
+        this.member = member;
+        this.copied = copied;
+        this.authRevision = authRevision;
+        this.passwords =
+                Suppliers.memoize(
+                        () -> new VisibleChanges(member, copied).keepPasswords(authRevision));
+    }
+
+    boolean isAbout(AuthState users, long revision) {
+        return users.equals(copied) && revision == authRevision;
+    }
+
+    /// Returns whether certainly no password has changed. The member must have the copy's history.
+    boolean keepsPasswords() {
+        return passwords.get();
+    }
+
+    /// Returns whether a user has lost neither its account nor a permission.
+    boolean keepsPermissions(String name) {
         User user = copied.user(name);
-        if (user == null) {
-            return false;
-        }
-        return answersAt(authRevision).computeIfAbsent(name, _ -> ask(member, copied, user));
+        return user != null && permissions.computeIfAbsent(name, _ -> ask(user));
     }
 
-    private synchronized Map<String, Boolean> answersAt(long authRevision) {
-        if (authRevision != answeredRevision) {
-            answers = new ConcurrentHashMap<>();
-            answeredRevision = authRevision;
-        }
-        return answers;
-    }
-
-    private static boolean ask(SourceMember member, AuthState copied, User user) {
+    private boolean ask(User user) {
         try {
-            List<String> roles =
-                    member.call(
-                                    AuthGrpc.getUserGetMethod(),
-                                    AuthUserGetRequest.newBuilder()
-                                            .setNameBytes(user.getName())
-                                            .build())
-                            .getRolesList();
+            Set<String> roles = member.roles(user.getName().toStringUtf8());
             return roles.contains(AuthState.ROOT)
                     || user.getRolesList().stream()
-                            .allMatch(role ->
-                                    roles.contains(role) && stillGrants(member, copied.role(role)));
+                            .allMatch(role -> roles.contains(role) && stillGrants(role));
         } catch (StatusRuntimeException e) {
             if (SourceMember.is(e, Refusal.USER_NOT_FOUND)) {
                 return false;
@@ -59,15 +58,8 @@ final class KeptAccess {
         }
     }
 
-    private static boolean stillGrants(SourceMember member, @Nullable Role copied) {
-        return copied == null
-                || Set.copyOf(
-                                member.call(
-                                                AuthGrpc.getRoleGetMethod(),
-                                                AuthRoleGetRequest.newBuilder()
-                                                        .setRoleBytes(copied.getName())
-                                                        .build())
-                                        .getPermList())
-                        .containsAll(copied.getKeyPermissionList());
+    private boolean stillGrants(String name) {
+        Role role = copied.role(name);
+        return role == null || member.permissions(name).containsAll(role.getKeyPermissionList());
     }
 }

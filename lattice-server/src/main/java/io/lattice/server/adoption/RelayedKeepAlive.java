@@ -94,16 +94,16 @@ record RelayedKeepAlive(
         }
     }
 
-    /// Only a snapshot shows whose password has changed, so no token counts until changed users are copied.
     private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
         SourcePosition position = answer.position();
-        return !position.authEnabled()
-                || link.confirms(answer, users)
-                || (users.enabled()
-                        && caller.isCertified()
-                        && answer.connection()
-                                .hasKeptAccess(
-                                        position.authRevision(), users, caller.in(users).name()));
+        if (!position.authEnabled() || link.confirms(answer, users)) {
+            return true;
+        }
+        KeptAccess kept = answer.connection().keptAccess(users, position.authRevision());
+        return users.enabled()
+                && (caller.isCertified()
+                        || (link.descendsFrom(answer, users) && kept.keepsPasswords()))
+                && kept.keepsPermissions(caller.in(users).name());
     }
 
     private Deadline memberDeadline() {

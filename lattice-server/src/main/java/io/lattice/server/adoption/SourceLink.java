@@ -70,12 +70,16 @@ final class SourceLink implements AutoCloseable {
                 kept.process().equals(Optional.of(process)) && isProven(kept.connection()));
     }
 
-    /// Returns whether etcd certainly admits the same clients as a copy with these users. A restored etcd may have other
-    /// users under the same revision, and so may the copy by now.
+    /// Returns whether etcd certainly admits the same clients as a copy with these users.
     boolean confirms(Answer answer, AuthState users) {
         return answer.position().admitsLike(users)
-                && (!users.enabled()
-                        || (isProven(answer.connection()) && users.equals(tenant.state().auth())));
+                && (!users.enabled() || descendsFrom(answer, users));
+    }
+
+    /// Returns whether etcd has had these users at their revision. A restored etcd may have had others, and the copy may
+    /// have taken those by now.
+    boolean descendsFrom(Answer answer, AuthState users) {
+        return isProven(answer.connection()) && users.equals(tenant.state().auth());
     }
 
     /// Begins to ask for etcd's position. Concurrent calls share one request.

@@ -19,10 +19,13 @@ import io.lattice.cp.client.Channels;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.DescribeHistoryRequest;
+import io.lattice.proto.authpb.Permission;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthRoleGetRequest;
 import io.lattice.proto.etcdserverpb.AuthRoleListRequest;
 import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthStatusResponse;
+import io.lattice.proto.etcdserverpb.AuthUserGetRequest;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
@@ -195,6 +198,22 @@ final class SourceMember implements AutoCloseable {
 
     AuthStatusResponse authStatus() {
         return call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+    }
+
+    Set<String> roles(String user) {
+        return Set.copyOf(
+                call(
+                                AuthGrpc.getUserGetMethod(),
+                                AuthUserGetRequest.newBuilder().setName(user).build())
+                        .getRolesList());
+    }
+
+    Set<Permission> permissions(String role) {
+        return Set.copyOf(
+                call(
+                                AuthGrpc.getRoleGetMethod(),
+                                AuthRoleGetRequest.newBuilder().setRole(role).build())
+                        .getPermList());
     }
 
     /// Returns the cluster's position. That costs etcd a read if it has authentication disabled, and otherwise a Raft entry.
