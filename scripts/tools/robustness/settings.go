@@ -65,7 +65,7 @@ func parse(arguments []string) (settings, error) {
 	flags.DurationVar(&s.patience, "patience", cluster.Patience, "how long a membership change or any other wait may take")
 	flags.Uint64Var(&s.seed, "seed", 1+rand.Uint64N(1_000_000), "seed of the first round; at random if left out")
 	flags.IntVar(&s.nodes, "nodes", 0, "nodes in a cluster at its start: 1, 2, 3 or 5; by the seed if left out")
-	flags.StringVar(&s.dir, "dir", ".cluster/robustness", "where the nodes' files are, and what is kept of rounds that fail")
+	flags.StringVar(&s.dir, "dir", ".trials/robustness", "where the nodes' files are, and what is kept of rounds that fail")
 	flags.BoolVar(&s.keep, "keep", false, "keep the files of all rounds")
 	flags.BoolVar(&s.untilBroken, "until-broken", false, "end with the first round that breaks a promise")
 	libraries := flags.String("preload", "", "compiled disk.c and wall_clock.c, separated by a comma, for faults of disks and clocks")

@@ -138,7 +138,7 @@ public final class FailoverMain {
         Deque<String> left = new ArrayDeque<>(Arrays.asList(arguments));
         Fault fault = fault(left.poll());
         int rounds = 0;
-        Path directory = Path.of(".cluster", "failover-" + fault.title());
+        Path directory = Path.of(".trials", "failover-" + fault.title());
         int basePort = 0;
         long seed = ThreadLocalRandom.current().nextLong(1L << 32);
         ServerKind kind = new LatticeKind();
