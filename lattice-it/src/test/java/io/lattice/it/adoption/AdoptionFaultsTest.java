@@ -7,6 +7,7 @@ import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
@@ -18,6 +19,7 @@ import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.CompactionRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.inspect.BrowseRequest;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.store.HashComparison;
@@ -312,6 +314,40 @@ class AdoptionFaultsTest {
                                         "--into=default")
                                 .err())
                 .contains("the copy was behind the etcd");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRevisionThatWasCopiedInPartIsContinuedOnlyIfEtcdStillHasThatPart(boolean restored)
+            throws IOException {
+        Trial trial = prepareTenant("partial-" + restored, "[limits]\nrequest_bytes = 200000\n");
+        NodeClient etcd = trial.etcd().client(0);
+        trial.start("prod");
+        trial.awaitEqual();
+        Path snapshot = folder.resolve("etcd.db");
+        trial.etcdctl("snapshot", "save", snapshot.toString());
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 13; i++) {
+            // The last value stops the copy after the first part.
+            txn.addSuccessBuilder().setRequestPut(Trial.put("key" + i, i < 12 ? 100_000 : 250_000));
+        }
+        var _ = etcd.kv(30).txn(txn.build());
+        trial.awaitProblem("allowed 200000 (limits.request_bytes)");
+
+        if (restored) {
+            long formerIndex = etcd.status().getRaftIndex();
+            trial.restoreEtcd(snapshot);
+            txn.getSuccessBuilder(1).setRequestPut(Trial.put("key1", 10));
+            var _ = etcd.kv(30).txn(txn.build());
+            Trial.passRaftIndex(etcd, formerIndex);
+        }
+        reconfigure(trial, text -> text.replace("request_bytes = 200000", ""));
+
+        if (restored) {
+            trial.awaitProblem("its revision 2 differs from the copied one");
+        } else {
+            trial.awaitEqual();
+        }
     }
 
     @Test

@@ -112,6 +112,12 @@ class SwitchTest {
                         .unlock(UnlockRequest.newBuilder().setKey(held).build());
         assertThat(waiter.get(30, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(5);
         assertThat(trial.etcd().client(0).revision()).isEqualTo(4);
+        assertThat(
+                        trial.await("the switch is verified", AdoptionStatus::getVerified)
+                                .getAdoption()
+                                .getReport()
+                                .getRevision())
+                .isEqualTo(4);
     }
 
     private static String value(Trial trial, boolean serializable) {

@@ -17,8 +17,8 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// Appends etcd's records to the copy, in parts that each become one command. Once the first copy is complete, it
 /// skips what the copy has, and refuses changes that do not continue it. One thread uses a writer until it fails.
@@ -36,8 +36,8 @@ final class CopyWriter {
     private final List<HistoryRecord> part = new ArrayList<>();
     private final List<Long> endedLeases = new ArrayList<>();
 
-    /// The first change of the copy's last revision when this writer began. etcd must have the same one.
-    private final Optional<KeyChange> anchor;
+    /// The revision within which the copy ended when this writer began, until etcd has repeated it.
+    private @Nullable PartialRevision partial;
 
     private Residence residence;
     private Revision last;
@@ -51,22 +51,31 @@ final class CopyWriter {
             Keyspace state = view.keyspaces().get(tenant.keyspace());
             this.residence = state.residence();
             this.last = new Revision(residence.getChangeRevision(), residence.getChangeSub());
-            this.anchor = firstChange(view, state.id(), state.revision());
+            this.partial =
+                    isCopied() && !isAtBoundary()
+                            ? readPartial(view, state.id(), last.main())
+                            : null;
         }
     }
 
-    /// Returns the first change of a revision, unless a compaction has removed it.
-    private static Optional<KeyChange> firstChange(ReadView view, int keyspace, long revision) {
-        List<KeyChange> found = new ArrayList<>();
+    private static PartialRevision readPartial(ReadView view, int keyspace, long revision) {
+        PartialRevision found = new PartialRevision(revision);
         view.passChanges(
                 keyspace,
                 revision,
                 revision,
                 (at, key, record) -> {
-                    found.add(PortableChanges.of(at, key, record).build());
-                    return false;
+                    found.addCopied(PortableChanges.of(at, key, record).build());
+                    return true;
                 });
-        return found.stream().findFirst();
+        return found;
+    }
+
+    private void requirePartialRepeated() throws SourceException {
+        if (partial != null) {
+            partial.requireRepeated();
+            partial = null;
+        }
     }
 
     boolean isCopied() {
@@ -116,14 +125,12 @@ final class CopyWriter {
     void change(KeyChange change) throws IOException, InterruptedException {
         Revision at = PortableChanges.revision(change);
         if (isCopied() && at.compareTo(last) <= 0) {
-            if (anchor.filter(
-                            own -> PortableChanges.revision(own).equals(at) && !own.equals(change))
-                    .isPresent()) {
-                throw SourceException.restored(
-                        "its revision %d differs from the copied one".formatted(at.main()));
+            if (partial != null) {
+                partial.addRepeated(change);
             }
             return;
         }
+        requirePartialRepeated();
         if (isCopied() && at.main() > last.main() + 1) {
             throw new SourceException(
                     "etcd has left out changes: found revision %d; allowed %d"
@@ -171,6 +178,7 @@ final class CopyWriter {
     ///
     /// @param compactRevision ignored while it is ahead of the copy
     void boundary(long revision, long compactRevision) throws IOException, InterruptedException {
+        requirePartialRepeated();
         long compacted = compactRevision <= revision ? compactRevision : Revision.NEVER_COMPACTED;
         if (isAtBoundary()
                 && part.isEmpty()

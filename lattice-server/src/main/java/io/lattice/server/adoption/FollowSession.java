@@ -90,9 +90,7 @@ final class FollowSession {
         writer.requireUncompacted(compactRevision);
         resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
         boolean needsSnapshot = !inStep || needsSnapshot(revision, link);
-        // The copy's last revision is read again if etcd still has it, so that the writer can
-        // compare it.
-        long from = needsSnapshot ? 0 : Math.max(writer.revision(), compactRevision + 1);
+        long from = needsSnapshot ? 0 : writer.completeRevision() + 1;
         // The watch begins before the snapshot, so that no compaction can come between the two.
         try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
             connection.requireOpen();

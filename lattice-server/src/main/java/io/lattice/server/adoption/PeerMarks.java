@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /// Asks the other voters of a group to use their proven connections. It stays with a node until that fails. Thread-safe.
 final class PeerMarks implements ProvenConnections.OtherNodes {
@@ -50,7 +49,7 @@ final class PeerMarks implements ProvenConnections.OtherNodes {
     }
 
     private List<Manifest.Replica> others(String first) {
-        return Stream.ofNullable(resources.manifests().current().groups().get(group))
+        return Optional.ofNullable(resources.manifests().current().groups().get(group)).stream()
                 .flatMap(found -> found.voters().stream())
                 .filter(node -> !node.nodeId().equals(resources.nodeId()))
                 .sorted(Comparator.comparing(node -> !node.nodeId().equals(first)))

@@ -48,7 +48,6 @@ record RelayedKeepAlive(
                 throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
             }
             SourceLink link = links.apply(before);
-
             Future<Optional<SourceLink.Answer>> asked = link.ask();
             Blocking.catchUp(group, deadline);
             if (!state().admits(route.epoch())) {

@@ -46,7 +46,7 @@ final class SourceLink implements AutoCloseable {
         this.tenant = tenant;
         this.proven = proven;
         this.keepers =
-                Stream.ofNullable(resources.sources().get(tenant.adoption().getSource()))
+                Optional.ofNullable(resources.sources().get(tenant.adoption().getSource())).stream()
                         .flatMap(source -> source.endpoints().stream())
                         .map(endpoint ->
                                 new ConnectionKeeper(tenant, resources, endpoint, proven, shutOut))
