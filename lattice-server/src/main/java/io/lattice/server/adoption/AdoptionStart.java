@@ -123,7 +123,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     CheckSourceReply check(StartAdoptionRequest request) throws InterruptedException {
         try (SourceCluster source =
                 resources.connect(Adoption.newBuilder().setSource(request.getSource()).build())) {
-            List<SourceCluster.Survey> all = source.survey();
+            List<SourceCluster.Survey> all = source.survey(SourceMember.CALL_TIMEOUT);
             SourceCluster.Survey first = all.getFirst();
             for (SourceCluster.Survey found : all) {
                 if (!found.problem().isEmpty()) {

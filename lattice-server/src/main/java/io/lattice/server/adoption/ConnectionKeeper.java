@@ -111,7 +111,7 @@ final class ConnectionKeeper implements Runnable {
         SourceAccess access = resources.access(tenant.adoption());
         SourceMember member = access.connect(endpoint);
         try {
-            member.awaitConnection();
+            member.awaitConnection(SourceMember.CALL_TIMEOUT);
             SourceConnection connection = new SourceConnection(member);
             try {
                 keep(connection, access);

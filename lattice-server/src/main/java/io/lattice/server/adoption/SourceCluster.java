@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.StatusResponse;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -13,6 +14,9 @@ import java.util.stream.Stream;
 /// The connections to all configured members of an etcd. It finds out what responds there. Thread-safe.
 final class SourceCluster implements AutoCloseable {
     private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
+
+    /// Relayed clients wait while a member is chosen, so a silent endpoint must not hold that up for long.
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     private final SourceAccess access;
     private final List<SourceMember> members;
@@ -45,13 +49,15 @@ final class SourceCluster implements AutoCloseable {
     }
 
     /// Asks all endpoints at once.
-    List<Survey> survey() throws InterruptedException {
-        return List.copyOf(Blocking.askAll(members, SourceCluster::survey).values());
+    List<Survey> survey(Duration connectTimeout) throws InterruptedException {
+        return List.copyOf(
+                Blocking.askAll(members, member -> survey(member, connectTimeout)).values());
     }
 
-    private static Survey survey(SourceMember member) throws InterruptedException {
+    private static Survey survey(SourceMember member, Duration connectTimeout)
+            throws InterruptedException {
         try {
-            member.awaitConnection();
+            member.awaitConnection(connectTimeout);
             member.logIn();
             StatusResponse status = member.status();
             String problem = problem(member, status);
@@ -86,7 +92,7 @@ final class SourceCluster implements AutoCloseable {
     /// @param failed the endpoint whose last use has failed, which is chosen last
     SourceMember choose(long clusterId, String failed)
             throws SourceException, InterruptedException {
-        List<Survey> all = survey();
+        List<Survey> all = survey(CONNECT_TIMEOUT);
         List<Survey> usable = all.stream().filter(found -> found.problem().isEmpty()).toList();
         if (usable.isEmpty()) {
             throw new SourceException(

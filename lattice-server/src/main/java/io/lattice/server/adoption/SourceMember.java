@@ -67,9 +67,6 @@ final class SourceMember implements AutoCloseable {
 
     static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
 
-    /// Relayed clients may be waiting, so a silent endpoint is given up soon.
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-
     private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration CONNECT_POLL_PAUSE = Duration.ofMillis(5);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(2);
@@ -138,8 +135,8 @@ final class SourceMember implements AutoCloseable {
     }
 
     /// Fails unless the connection is opened or refused in time. A call then gives the reason of a refusal.
-    void awaitConnection() throws InterruptedException {
-        Deadline deadline = Blocking.deadline(CONNECT_TIMEOUT);
+    void awaitConnection(Duration timeout) throws InterruptedException {
+        Deadline deadline = Blocking.deadline(timeout);
         while (!isConnected()
                 && connection.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
             if (deadline.isExpired()) {
