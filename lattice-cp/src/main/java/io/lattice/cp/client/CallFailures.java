@@ -28,7 +28,7 @@ public final class CallFailures {
         }
         if (cause instanceof NotSslRecordException
                 || (cause instanceof ClosedChannelException && text.contains("TLS negotiation"))) {
-            return "the endpoint has ended the TLS handshake; if it speaks plain text, write http://";
+            return "the endpoint has ended the TLS handshake; if it is running and speaks plain text, write http://";
         }
         if (Throwables.getCausalChain(cause).stream()
                 .anyMatch(CertPathBuilderException.class::isInstance)) {

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,6 +19,7 @@ final class Forwarder implements AutoCloseable {
 
     private final ServerSocket entrance = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+    private final Set<Socket> scrapes = ConcurrentHashMap.newKeySet();
     private volatile URI target;
 
     Forwarder(TestCluster server) throws IOException {
@@ -35,7 +37,16 @@ final class Forwarder implements AutoCloseable {
     }
 
     void disconnect() throws IOException {
-        for (Socket socket : List.copyOf(sockets)) {
+        closeAll(sockets);
+    }
+
+    /// Ends the connections that began with an HTTP GET, and leaves those of gRPC open.
+    void disconnectScrapes() throws IOException {
+        closeAll(scrapes);
+    }
+
+    private static void closeAll(Set<Socket> open) throws IOException {
+        for (Socket socket : List.copyOf(open)) {
             socket.close();
         }
     }
@@ -56,6 +67,11 @@ final class Forwarder implements AutoCloseable {
         try (client;
                 Socket server = new Socket(target.getHost(), target.getPort())) {
             Thread.ofVirtual().start(() -> copy(server, client));
+            byte[] method = client.getInputStream().readNBytes(3);
+            if (new String(method, StandardCharsets.US_ASCII).equals("GET")) {
+                scrapes.add(client);
+            }
+            server.getOutputStream().write(method);
             copy(client, server);
         } catch (IOException e) {
             LOG.debug("the target refuses a connection", e);

@@ -185,6 +185,27 @@ class TwinSourceTest {
     }
 
     @Test
+    void theMetricsOfATwinDoNotMakeASwitchSafe() throws Exception {
+        prepare("metrics", 1, "");
+        restoreTwin();
+        follow();
+
+        try (Witness _ = new Witness(trial.etcd().client(0).channel())) {
+            trial.await(
+                    "the client is found", status -> status.getBypass().contains("1 open streams"));
+            address.redirect(twin);
+            address.disconnectScrapes();
+
+            trial.awaitProblem(FOREIGN);
+            assertThat(trial.status().getBypass()).contains("is not yet proven");
+            assertThat(trial.run("adopt", "switch").err()).contains("nothing was changed");
+        }
+        address.redirect(trial.etcd());
+        address.disconnectScrapes();
+        trial.await("a switch is safe", AdoptionStatus::getSwitchable);
+    }
+
+    @Test
     void clientsAreRelayedWhileTheFeatureLevelIsHeld() throws IOException {
         prepare("held", 1, "[upgrade]\nheld_level = 6\n");
         follow();

@@ -22,6 +22,7 @@ import io.lattice.server.admin.TenantDirectory;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
 
 /// Serves the administrators' calls about adoptions, for the tenants that this node hosts. Thread-safe.
 public record AdoptionHandlers(TenantDirectory directory, AdoptionResources resources) {
@@ -194,7 +195,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             return;
         }
         try (SourceCluster source = resources.connect(adoption)) {
-            work.run(source.choose(adoption.getClusterId(), ""));
+            work.run(source.choose(adoption.getClusterId(), "", Set.of()));
         } catch (IOException | StatusRuntimeException e) {
             throw refusal(
                     "nothing was changed, because %s: %s. To go on anyway, add --force"

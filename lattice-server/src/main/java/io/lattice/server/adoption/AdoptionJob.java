@@ -93,7 +93,8 @@ final class AdoptionJob implements Runnable {
         tenant.abortSwitch("the leader has changed, or following was interrupted");
         Adoption adoption = tenant.adoption();
         try (SourceCluster source = resources.connect(adoption)) {
-            SourceMember member = source.choose(adoption.getClusterId(), lastEndpoint);
+            SourceMember member =
+                    source.choose(adoption.getClusterId(), lastEndpoint, link.refusals().keySet());
             lastEndpoint = member.endpoint();
             SourceFence.liftAborted(member, adoption);
             if (!tenant.state().hasSwitched()) {
@@ -102,8 +103,10 @@ final class AdoptionJob implements Runnable {
                 }
                 discardPartialCopy();
                 CopyWriter writer = new CopyWriter(tenant, resources, overQuota);
-                new FollowSession(tenant, resources, source, member, writer, snapshots, reporter)
-                        .run(link);
+                new FollowSession(
+                                tenant, resources, source, member, link, writer, snapshots,
+                                reporter)
+                        .run();
             }
             new FormerSource(tenant, member, reporter).run();
         }

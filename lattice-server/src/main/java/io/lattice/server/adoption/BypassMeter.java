@@ -29,6 +29,7 @@ final class BypassMeter implements Runnable {
 
     private final SourceCluster source;
     private final SourceMember followed;
+    private final SourceLink link;
     private final AdoptionReporter reporter;
     private final Semaphore due = new Semaphore(0);
     private final AtomicLong askedFence = new AtomicLong();
@@ -40,9 +41,14 @@ final class BypassMeter implements Runnable {
     /// Creates the meter.
     ///
     /// @param followed the member on which the adoption has its own watch
-    BypassMeter(SourceCluster source, SourceMember followed, AdoptionReporter reporter) {
+    BypassMeter(
+            SourceCluster source,
+            SourceMember followed,
+            SourceLink link,
+            AdoptionReporter reporter) {
         this.source = source;
         this.followed = followed;
+        this.link = link;
         this.reporter = reporter;
     }
 
@@ -122,8 +128,10 @@ final class BypassMeter implements Runnable {
         long own = member.equals(followed) ? 1 : 0;
         long streams = Long.MAX_VALUE;
         for (int pages = 1; ; pages++) {
-            EtcdCounters counters =
-                    EtcdCounters.parse(metrics.page(member), source.access().label());
+            String page = metrics.page(member);
+            EtcdCounters counters = EtcdCounters.parse(page, source.access().label());
+            // The metrics of a restored etcd would hide the clients of the member with its ID.
+            link.requireKnown(member.endpoint(), SourceProcess.of(page));
             streams = Math.clamp(counters.streams() - own, 0, streams);
             // A client that makes calls is found anyway, so etcd is spared further pages.
             boolean called =

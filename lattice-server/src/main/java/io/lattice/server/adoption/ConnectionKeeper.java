@@ -36,11 +36,11 @@ final class ConnectionKeeper implements Runnable {
     private final AtomicBoolean shutOut;
     private volatile @Nullable Kept kept;
 
-    /// Whether the present run of failures was logged.
-    private boolean warned;
+    /// Why the endpoint responds but cannot be used, or null.
+    private volatile @Nullable String refusal;
 
     /// A connection, and the process to which it led at first.
-    record Kept(SourceConnection connection, Optional<String> process) {}
+    record Kept(SourceConnection connection, Optional<SourceProcess> process) {}
 
     /// Creates the keeper.
     ///
@@ -61,6 +61,26 @@ final class ConnectionKeeper implements Runnable {
     /// Returns the open connection, which may be unproven.
     Optional<Kept> current() {
         return Optional.ofNullable(kept).filter(found -> found.connection().isOpen());
+    }
+
+    Optional<String> refusal() {
+        return Optional.ofNullable(refusal);
+    }
+
+    String endpoint() {
+        return endpoint.toString();
+    }
+
+    /// Replaces the connection if its member now appears as another process, so that the new one is proven or refused.
+    void noteProcess(SourceProcess found) {
+        current()
+                .filter(open ->
+                        open.process()
+                                .map(known ->
+                                        known.member().equals(found.member())
+                                                && !known.equals(found))
+                                .orElse(true))
+                .ifPresent(open -> open.connection().abandon());
     }
 
     @Override
@@ -93,15 +113,14 @@ final class ConnectionKeeper implements Runnable {
             if (unauthorized) {
                 shutOut.set(true);
             } else if (e instanceof StatusRuntimeException) {
+                refusal = null;
                 return RECONNECT_PAUSE;
             }
-            if (!warned) {
-                warned = true;
-                LOG.warn(
-                        "tenant {} cannot relay to an endpoint: {}",
-                        tenant.name(),
-                        SourceException.describe(e));
+            String reason = SourceException.describe(e);
+            if (refusal == null) {
+                LOG.warn("tenant {} cannot relay to an endpoint: {}", tenant.name(), reason);
             }
+            refusal = reason;
             return REFUSED_PAUSE;
         }
     }
@@ -178,7 +197,7 @@ final class ConnectionKeeper implements Runnable {
             // This node may still lack the users of the snapshot with which the lineage began.
             Blocking.catchUp(tenant.group(), Blocking.deadline(SourceMember.CALL_TIMEOUT));
             proven.add(connection, lineage);
-            warned = false;
+            refusal = null;
             LOG.info("tenant {} can relay to {}", tenant.name(), endpoint);
         }
     }

@@ -109,7 +109,8 @@ final class CopyVerifier {
         }
     }
 
-    private synchronized void report(String subject, @Nullable String failure) {
+    /// Records why the check of a subject has failed, or null if it has passed.
+    synchronized void report(String subject, @Nullable String failure) {
         failures.compute(subject, (_, _) -> failure);
         String first = Iterables.getFirst(failures.values(), "");
         reporter.update(report -> report.setCheckFailure(first));

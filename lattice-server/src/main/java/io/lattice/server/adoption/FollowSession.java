@@ -1,5 +1,6 @@
 package io.lattice.server.adoption;
 
+import com.google.common.collect.Iterables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Deadline;
 import io.lattice.proto.etcdserverpb.StatusResponse;
@@ -41,6 +42,7 @@ final class FollowSession {
     private final SourceCluster source;
     private final SourceMember member;
     private final SourceConnection connection;
+    private final SourceLink link;
     private final CopyWriter writer;
     private final SourceSnapshots snapshots;
     private final AdoptionReporter reporter;
@@ -63,6 +65,7 @@ final class FollowSession {
             AdoptionResources resources,
             SourceCluster source,
             SourceMember member,
+            SourceLink link,
             CopyWriter writer,
             SourceSnapshots snapshots,
             AdoptionReporter reporter) {
@@ -71,25 +74,26 @@ final class FollowSession {
         this.source = source;
         this.member = member;
         this.connection = new SourceConnection(member);
+        this.link = link;
         this.writer = writer;
         this.snapshots = snapshots;
         this.reporter = reporter;
         this.leases = new LeaseFollower(tenant, member, writer, resources);
         this.hashes = new HashComparer(tenant, source, member, snapshots, reporter);
         this.verifier = new CopyVerifier(tenant, source, member, snapshots, reporter, hashes);
-        this.bypass = new BypassMeter(source, member, reporter);
+        this.bypass = new BypassMeter(source, member, link, reporter);
         this.compactRevision = tenant.state().compactRevision();
     }
 
     /// Follows the member, and returns once the tenant has switched.
-    void run(SourceLink link) throws IOException, InterruptedException {
+    void run() throws IOException, InterruptedException {
         boolean inStep =
                 writer.isCopied()
                         && link.proven().isInStep(connection, reporter.latest().getLineage());
         long revision = probe();
         writer.requireUncompacted(compactRevision);
         resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
-        boolean needsSnapshot = !inStep || needsSnapshot(revision, link);
+        boolean needsSnapshot = !inStep || needsSnapshot(revision);
         long from = needsSnapshot ? 0 : writer.completeRevision() + 1;
         // The watch begins before the snapshot, so that no compaction can come between the two.
         try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
@@ -103,11 +107,11 @@ final class FollowSession {
                         member,
                         snapshot -> {
                             load(snapshot, inStep);
-                            noteProven(link);
+                            noteProven();
                             hashes.offer(snapshot);
                         });
             } else {
-                noteProven(link);
+                noteProven();
             }
             LOG.info(
                     "tenant {} follows {} from revision {}",
@@ -183,16 +187,20 @@ final class FollowSession {
         }
     }
 
-    private void noteProven(SourceLink link) {
+    private void noteProven() {
         link.proven().add(connection, reporter.latest().getLineage());
     }
 
     /// Returns whether even a connection that is in step needs a snapshot. A large etcd is spared that if the member's
     /// process is a known one, because a proxy may keep all connections open while etcd is replaced.
-    private boolean needsSnapshot(long revision, SourceLink link) throws InterruptedException {
+    private boolean needsSnapshot(long revision) throws InterruptedException {
         return revision - writer.revision() > REPLAYED_REVISIONS_MAX
                 || hashes.isSmall()
-                || source.access().process(member).filter(link::knowsProcess).isEmpty();
+                || source.access()
+                        .process(member)
+                        .filter(SourceProcess::hasStart)
+                        .filter(link::knowsProcess)
+                        .isEmpty();
     }
 
     private void load(SnapshotExport snapshot, boolean inStep)
@@ -249,6 +257,7 @@ final class FollowSession {
     private void poll(ChangeFeed feed) throws IOException, InterruptedException {
         if (System.nanoTime() - probeNanos >= 0) {
             requireDelivery(feed, probe());
+            verifier.report("endpoints", Iterables.getFirst(link.refusals().values(), null));
         }
         if (System.nanoTime() - leasesNanos >= 0 && writer.isAtBoundary()) {
             leases.poll();
@@ -269,12 +278,13 @@ final class FollowSession {
         }
         if (writer.isCopied() && revision < writer.revision()) {
             throw SourceException.restored(
-                    "found revision %d; allowed %d or more".formatted(revision, writer.revision()));
+                    "%s: found revision %d; allowed %d or more"
+                            .formatted(member.endpoint(), revision, writer.revision()));
         }
         if (writer.isCopied() && status.getRaftIndex() < knownIndex) {
             throw SourceException.restored(
-                    "found the Raft index %d; allowed %d or more"
-                            .formatted(status.getRaftIndex(), knownIndex));
+                    "%s: found the Raft index %d; allowed %d or more"
+                            .formatted(member.endpoint(), status.getRaftIndex(), knownIndex));
         }
         connection.requireOpen();
         if (!SourceCluster.alarms(status).isEmpty()) {

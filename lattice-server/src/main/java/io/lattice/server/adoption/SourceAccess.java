@@ -90,10 +90,10 @@ final class SourceAccess {
         return new SourceMember(endpoint, tls, login, label);
     }
 
-    /// Returns what tells a member's process from all others, or empty if its metrics do not say that.
-    Optional<String> process(SourceMember member) throws InterruptedException {
+    /// Returns a member's process, or empty if its metrics cannot be read.
+    Optional<SourceProcess> process(SourceMember member) throws InterruptedException {
         try (SourceMetrics metrics = openMetrics()) {
-            return Optional.of(metrics.process(member));
+            return Optional.of(SourceProcess.of(metrics.page(member)));
         } catch (IOException e) {
             LOG.debug("the process behind {} is unknown", member.endpoint(), e);
             return Optional.empty();

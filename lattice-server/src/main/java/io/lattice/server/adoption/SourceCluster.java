@@ -7,6 +7,7 @@ import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,8 +90,9 @@ final class SourceCluster implements AutoCloseable {
 
     /// Returns the member to follow. That is a follower if possible, because hashes and snapshots burden it.
     ///
-    /// @param failed the endpoint whose last use has failed, which is chosen last
-    SourceMember choose(long clusterId, String failed)
+    /// @param failed the endpoint whose last use has failed, which comes after the others
+    /// @param refused the endpoints that may lead to another etcd, which come last
+    SourceMember choose(long clusterId, String failed, Set<String> refused)
             throws SourceException, InterruptedException {
         List<Survey> all = survey(CONNECT_TIMEOUT);
         List<Survey> usable = all.stream().filter(found -> found.problem().isEmpty()).toList();
@@ -101,8 +103,9 @@ final class SourceCluster implements AutoCloseable {
         return usable.stream()
                 .filter(found -> found.clusterId() == clusterId)
                 .min(
-                        Comparator.comparing(
-                                        (Survey found) -> found.member().endpoint().equals(failed))
+                        Comparator.comparing((Survey found) ->
+                                        refused.contains(found.member().endpoint()))
+                                .thenComparing(found -> found.member().endpoint().equals(failed))
                                 .thenComparing(Survey::leads))
                 .orElseThrow(() ->
                         new SourceException(

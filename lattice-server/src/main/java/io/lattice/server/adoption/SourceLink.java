@@ -8,7 +8,9 @@ import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -65,9 +67,28 @@ final class SourceLink implements AutoCloseable {
     }
 
     /// Returns whether a proven connection has led to this process from its start.
-    boolean knowsProcess(String process) {
+    boolean knowsProcess(SourceProcess process) {
         return open().anyMatch(kept ->
                 kept.process().equals(Optional.of(process)) && isProven(kept.connection()));
+    }
+
+    /// Checks that the metrics behind an endpoint are those of the followed etcd.
+    void requireKnown(String endpoint, SourceProcess process) throws SourceException {
+        if (!knowsProcess(process)) {
+            keepers.stream()
+                    .filter(keeper -> keeper.endpoint().equals(endpoint))
+                    .forEach(keeper -> keeper.noteProcess(process));
+            throw new SourceException(
+                    endpoint + " is not yet proven to be a member of the followed etcd");
+        }
+    }
+
+    /// Returns why endpoints that respond cannot be used, by endpoint.
+    Map<String, String> refusals() {
+        Map<String, String> found = new TreeMap<>();
+        keepers.forEach(keeper ->
+                keeper.refusal().ifPresent(reason -> found.put(keeper.endpoint(), reason)));
+        return found;
     }
 
     /// Returns whether etcd certainly admits the same clients as a copy with these users.

@@ -9,23 +9,17 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the page `/metrics` of etcd's members. Thread-safe.
 final class SourceMetrics implements AutoCloseable {
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(3);
     private static final int PAGE_BYTES_MAX = 8 << 20;
-
-    private static final Pattern PROCESS =
-            Pattern.compile("(?m)^(etcd_server_id\\{|process_start_time_seconds ).*$");
 
     private final HttpClient http;
 
@@ -37,16 +31,6 @@ final class SourceMetrics implements AutoCloseable {
         this.http =
                 (tls instanceof JdkSslContext jdk ? plain.sslContext(jdk.context()) : plain)
                         .build();
-    }
-
-    /// Returns the lines with a member's ID and the start time of its process.
-    String process(SourceMember member) throws IOException, InterruptedException {
-        List<String> lines =
-                PROCESS.matcher(page(member)).results().map(MatchResult::group).toList();
-        if (lines.size() != 2) {
-            throw new SourceException("found metrics without a member's ID and start time");
-        }
-        return String.join("\n", lines);
     }
 
     String page(SourceMember member) throws IOException, InterruptedException {
