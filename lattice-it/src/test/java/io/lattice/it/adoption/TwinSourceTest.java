@@ -192,7 +192,7 @@ class TwinSourceTest {
 
         try (Witness _ = new Witness(trial.etcd().client(0).channel())) {
             trial.await(
-                    "the client is found", status -> status.getBypass().contains("1 open streams"));
+                    "the client is found", status -> status.getBypass().contains("2 open streams"));
             address.redirect(twin);
             address.disconnectScrapes();
 
