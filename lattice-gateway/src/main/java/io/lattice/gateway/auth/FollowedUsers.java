@@ -117,6 +117,7 @@ public final class FollowedUsers implements ServerInterceptor {
                     now.id(),
                     users,
                     mayBeUnconfirmed(users),
+                    request instanceof AuthenticateRequest login ? login.getName() : null,
                     () -> onLoop(() -> resume(request)),
                     failure -> onLoop(() -> close(failure.getStatus())));
         }

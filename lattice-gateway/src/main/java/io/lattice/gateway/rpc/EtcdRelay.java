@@ -10,6 +10,7 @@ import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Caller;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Serves the part of a call that only etcd can decide while a tenant follows one. Reads and watches are served from the
 /// copy. A call that is held, or that finds the tenant switched, ends with [Refusal#FENCED] and is repeated.
@@ -19,10 +20,13 @@ public interface EtcdRelay {
     /// Runs `confirmed` once etcd has shown that it still has these users. The other methods check that themselves.
     ///
     /// @param optional whether the call goes on if etcd cannot be asked
+    /// @param login the user that the call logs in, or null. It is enough that this user has lost nothing, because a lock
+    ///     holder needs a new token after each copy of the users
     void confirmUsers(
             int keyspace,
             AuthState users,
             boolean optional,
+            @Nullable String login,
             Runnable confirmed,
             Consumer<StatusRuntimeException> refused);
 

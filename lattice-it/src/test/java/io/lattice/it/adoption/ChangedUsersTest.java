@@ -22,6 +22,7 @@ import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
+import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
@@ -173,6 +174,7 @@ class ChangedUsersTest {
                         "user add gone:one",
                         "user add app:one",
                         "user grant-role app root",
+                        "user add plain:one",
                         "auth enable");
         trial.etcd().client(0).grantWithKeys(7, 600, "none", 0);
         trial.blockSnapshots();
@@ -190,6 +192,17 @@ class ChangedUsersTest {
                 trial.etcdctl(change.split(" "));
                 assertThat(holder.renew(7)).as(change).isEqualTo(600);
             }
+
+            trial.await(
+                    "the change is known",
+                    status -> status.getAdoption().getReport().getUsersOutdated());
+            var renewals =
+                    LeaseGrpc.newBlockingV2Stub(trial.as("plain", "one", 0)).leaseKeepAlive();
+            renewals.write(LeaseKeepAliveRequest.newBuilder().setID(7).build());
+            assertThat(renewals.read().getTTL()).isEqualTo(600);
+            renewals.cancel("the lease is renewed", null);
+            assertThatThrownBy(() -> trial.token("gone", "one"))
+                    .hasMessageContaining("cannot relay calls");
 
             if (recreated) {
                 trial.etcdctl("user", "delete", "app");

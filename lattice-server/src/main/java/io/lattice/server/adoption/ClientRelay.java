@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +89,7 @@ public final class ClientRelay implements EtcdRelay {
             int keyspace,
             AuthState users,
             boolean optional,
+            @Nullable String login,
             Runnable confirmed,
             Consumer<StatusRuntimeException> refused) {
         boolean own = resources.owns(group.keyspace(keyspace).residence().getAdoption());
@@ -95,7 +97,7 @@ public final class ClientRelay implements EtcdRelay {
                 keyspace,
                 refused,
                 (call, _) -> {
-                    call.confirmUsers(users, optional, own);
+                    call.confirmUsers(users, optional, login, own);
                     confirmed.run();
                 });
     }

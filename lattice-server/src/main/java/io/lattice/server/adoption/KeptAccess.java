@@ -1,6 +1,5 @@
 package io.lattice.server.adoption;
 
-import com.google.common.base.Suppliers;
 import io.grpc.StatusRuntimeException;
 import io.lattice.proto.authpb.Role;
 import io.lattice.proto.authpb.User;
@@ -9,39 +8,45 @@ import io.lattice.statemachine.txn.Refusal;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
 /// Asks etcd what the copy's users have kept up to a later revision of its users. They can then renew leases while the
 /// changes are being copied. It remembers the answers. Thread-safe.
 final class KeptAccess {
     private final SourceMember member;
     private final AuthState copied;
-    private final long authRevision;
-    private final Map<String, Boolean> permissions = new ConcurrentHashMap<>();
-    private final Supplier<Boolean> passwords;
+    private final VisibleChanges changes;
 
-    KeptAccess(SourceMember member, AuthState copied, long authRevision) {
+    /// The last answer about each user of the copy.
+    private final Map<String, Answer> answers = new ConcurrentHashMap<>();
+
+    private record Answer(long authRevision, boolean kept) {}
+
+    KeptAccess(SourceMember member, AuthState copied) {
         this.member = member;
         this.copied = copied;
-        this.authRevision = authRevision;
-        this.passwords =
-                Suppliers.memoize(
-                        () -> new VisibleChanges(member, copied).keepPasswords(authRevision));
+        this.changes = new VisibleChanges(member, copied);
     }
 
-    boolean isAbout(AuthState users, long revision) {
-        return users.equals(copied) && revision == authRevision;
+    boolean isAbout(AuthState users) {
+        return users.equals(copied);
     }
 
     /// Returns whether certainly no password has changed. The member must have the copy's history.
-    boolean keepsPasswords() {
-        return passwords.get();
+    boolean keepsPasswords(long authRevision) {
+        return changes.keepPasswords(authRevision);
     }
 
     /// Returns whether a user has lost neither its account nor a permission.
-    boolean keepsPermissions(String name) {
+    boolean keepsPermissions(long authRevision, String name) {
         User user = copied.user(name);
-        return user != null && permissions.computeIfAbsent(name, _ -> ask(user));
+        return user != null
+                && answers.compute(
+                                name,
+                                (_, last) ->
+                                        last != null && last.authRevision() >= authRevision
+                                                ? last
+                                                : new Answer(authRevision, ask(user)))
+                        .kept();
     }
 
     private boolean ask(User user) {

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,7 +99,8 @@ final class RelayedCall {
     /// See [EtcdRelay#confirmUsers].
     ///
     /// @param own whether this cluster has begun the adoption, and may therefore call its etcd
-    void confirmUsers(AuthState users, boolean optional, boolean own) throws InterruptedException {
+    void confirmUsers(AuthState users, boolean optional, @Nullable String login, boolean own)
+            throws InterruptedException {
         Keyspace state = state();
         if (!state.isFollowing()) {
             return;
@@ -114,7 +116,7 @@ final class RelayedCall {
             }
             return;
         }
-        if (report.getUsersOutdated()) {
+        if (report.getUsersOutdated() && login == null) {
             throw new RefusalException(Refusal.FENCED);
         }
         SourceLink link = links.apply(adoption);
@@ -125,11 +127,25 @@ final class RelayedCall {
                                 : FAILING_POSITION_TIMEOUT);
         Optional<SourceLink.Answer> answer = link.await(link.ask(), patience);
         boolean admitted =
-                optional
+                optional && !report.getUsersOutdated()
                         ? answer.isEmpty() || answer.get().position().admitsLike(users)
                         : answer.isPresent() && link.confirms(answer.get(), users);
-        if (!admitted) {
+        if (!admitted
+                && (login == null
+                        || answer.isEmpty()
+                        || !mayLogIn(link, answer.get(), users, login))) {
             throw new RefusalException(Refusal.FENCED);
+        }
+    }
+
+    private static boolean mayLogIn(
+            SourceLink link, SourceLink.Answer answer, AuthState users, String name) {
+        try {
+            return link.keepsAccess(answer, users, name, false);
+        } catch (StatusRuntimeException e) {
+            LOG.debug("a login tries another member of etcd", e);
+            answer.connection().noteFailure();
+            return false;
         }
     }
 

@@ -94,15 +94,11 @@ record RelayedKeepAlive(
     }
 
     private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
-        SourcePosition position = answer.position();
-        if (!position.authEnabled() || link.confirms(answer, users)) {
-            return true;
-        }
-        KeptAccess kept = answer.connection().keptAccess(users, position.authRevision());
-        return users.enabled()
-                && (caller.isCertified()
-                        || (link.descendsFrom(answer, users) && kept.keepsPasswords()))
-                && kept.keepsPermissions(caller.in(users).name());
+        return !answer.position().authEnabled()
+                || link.confirms(answer, users)
+                || (users.enabled()
+                        && link.keepsAccess(
+                                answer, users, caller.in(users).name(), caller.isCertified()));
     }
 
     private Deadline memberDeadline() {

@@ -68,9 +68,9 @@ final class SourceConnection {
     }
 
     /// Returns what the member has kept of the copy's users.
-    synchronized KeptAccess keptAccess(AuthState copied, long authRevision) {
-        if (keptAccess == null || !keptAccess.isAbout(copied, authRevision)) {
-            keptAccess = new KeptAccess(member, copied, authRevision);
+    synchronized KeptAccess keptAccess(AuthState copied) {
+        if (keptAccess == null || !keptAccess.isAbout(copied)) {
+            keptAccess = new KeptAccess(member, copied);
         }
         return keptAccess;
     }

@@ -97,9 +97,22 @@ final class SourceLink implements AutoCloseable {
                 && (!users.enabled() || descendsFrom(answer, users));
     }
 
+    /// Returns whether a user of the copy has lost nothing in etcd, although other users may have changed.
+    ///
+    /// @param certified whether its password does not matter
+    /// @throws StatusRuntimeException if the member fails
+    boolean keepsAccess(Answer answer, AuthState users, String name, boolean certified) {
+        long revision = answer.position().authRevision();
+        KeptAccess kept = answer.connection().keptAccess(users);
+        return users.enabled()
+                && answer.position().authEnabled()
+                && (certified || (descendsFrom(answer, users) && kept.keepsPasswords(revision)))
+                && kept.keepsPermissions(revision, name);
+    }
+
     /// Returns whether etcd has had these users at their revision. A restored etcd may have had others, and the copy may
     /// have taken those by now.
-    boolean descendsFrom(Answer answer, AuthState users) {
+    private boolean descendsFrom(Answer answer, AuthState users) {
         return isProven(answer.connection()) && users.equals(tenant.state().auth());
     }
 

@@ -8,17 +8,18 @@ import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthRoleListRequest;
 import io.lattice.proto.etcdserverpb.AuthUserListRequest;
 import io.lattice.statemachine.auth.AuthState;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Finds out without a snapshot that no password has changed since etcd's users were copied. Each change takes one auth
 /// revision. If the visible additions and deletions account for all revisions, none is left for a password.
-record VisibleChanges(SourceMember member, AuthState copied) {
+/// Thread-safe.
+final class VisibleChanges {
 
     /// The limit on the users and roles that one attempt reads, because each takes an entry in etcd's log.
     private static final int READS_MAX = 200;
@@ -26,18 +27,40 @@ record VisibleChanges(SourceMember member, AuthState copied) {
     /// A script may make its next change while the last one is being counted.
     private static final int ATTEMPTS = 5;
 
+    private final SourceMember member;
+    private final AuthState copied;
+
+    // Guarded by this. The new grants are ordered by their last change, because a script tends
+    // to change the same subjects next.
+    private final SequencedMap<Subject, Integer> grants = new LinkedHashMap<>();
+    private long explainedRevision;
+    private long unexplainedRevision;
+
+    /// A user or a role.
+    private record Subject(String name, boolean isUser) {}
+
+    VisibleChanges(SourceMember member, AuthState copied) {
+        this.member = member;
+        this.copied = copied;
+    }
+
     /// Returns whether every password is certainly unchanged up to a revision of etcd's users.
-    boolean keepPasswords(long authRevision) {
+    synchronized boolean keepPasswords(long authRevision) {
         long revision = authRevision;
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 0;
+                attempt < ATTEMPTS
+                        && authRevision > Math.max(explainedRevision, unexplainedRevision);
+                attempt++) {
             long counted = count(revision - copied.revision());
             long latest = member.authStatus().getAuthRevision();
-            if (latest == revision) {
-                return counted == revision - copied.revision();
+            if (counted == latest - copied.revision()) {
+                explainedRevision = latest;
+            } else if (latest == revision) {
+                unexplainedRevision = latest;
             }
             revision = latest;
         }
-        return false;
+        return authRevision <= explainedRevision;
     }
 
     /// Counts changes until it has enough. Revocations do not count, because one deletion can cause many.
@@ -59,18 +82,33 @@ record VisibleChanges(SourceMember member, AuthState copied) {
         long counted = Sets.symmetricDifference(users, copiedUsers).size();
         counted += Sets.symmetricDifference(roles, copiedRoles).size();
 
-        // New users and roles come first, because most grants are theirs.
-        Deque<IntSupplier> grants = new ArrayDeque<>();
-        users.forEach(name ->
-                (copiedUsers.contains(name) ? grants : grants.reversed())
-                        .addLast(() -> newRoles(name)));
-        roles.forEach(name ->
-                (copiedRoles.contains(name) ? grants : grants.reversed())
-                        .addLast(() -> newPermissions(name)));
-        for (int reads = 0; reads < READS_MAX && counted < enough && !grants.isEmpty(); reads++) {
-            counted += grants.remove().getAsInt();
+        grants.keySet().removeIf(known -> !(known.isUser() ? users : roles).contains(known.name()));
+        users.forEach(name -> enlist(new Subject(name, true), copiedUsers));
+        roles.forEach(name -> enlist(new Subject(name, false), copiedRoles));
+        counted += grants.values().stream().mapToLong(Integer::longValue).sum();
+
+        Iterator<Subject> unread = grants.keySet().stream().limit(READS_MAX).toList().iterator();
+        while (counted < enough && unread.hasNext()) {
+            counted += read(unread.next());
         }
         return counted;
+    }
+
+    private void enlist(Subject subject, Set<String> copiedNames) {
+        if (grants.putIfAbsent(subject, 0) == null && !copiedNames.contains(subject.name())) {
+            grants.putFirst(subject, 0);
+        }
+    }
+
+    /// Returns the number of a subject's new grants that were not known yet.
+    private int read(Subject subject) {
+        int found = subject.isUser() ? newRoles(subject.name()) : newPermissions(subject.name());
+        int known = grants.getOrDefault(subject, 0);
+        if (found <= known) {
+            return 0;
+        }
+        grants.putFirst(subject, found);
+        return found - known;
     }
 
     private static Set<String> names(Stream<ByteString> names) {
