@@ -21,9 +21,11 @@ final class Forwarder implements AutoCloseable {
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<Socket> scrapes = ConcurrentHashMap.newKeySet();
     private volatile URI target;
+    private volatile URI scrapeTarget;
 
     Forwarder(TestCluster server) throws IOException {
         target = URI.create(server.clientUrl(0));
+        scrapeTarget = target;
         Thread.ofVirtual().start(this::accept);
     }
 
@@ -34,15 +36,17 @@ final class Forwarder implements AutoCloseable {
     /// Leads new connections to another server. The open ones stay.
     void redirect(TestCluster server) {
         target = URI.create(server.clientUrl(0));
+        scrapeTarget = target;
+    }
+
+    /// Leads only the requests for metrics to another server, at once.
+    void redirectScrapes(TestCluster server) throws IOException {
+        scrapeTarget = URI.create(server.clientUrl(0));
+        closeAll(scrapes);
     }
 
     void disconnect() throws IOException {
         closeAll(sockets);
-    }
-
-    /// Ends the connections that began with an HTTP GET, and leaves those of gRPC open.
-    void disconnectScrapes() throws IOException {
-        closeAll(scrapes);
     }
 
     private static void closeAll(Set<Socket> open) throws IOException {
@@ -64,15 +68,18 @@ final class Forwarder implements AutoCloseable {
     }
 
     private void forward(Socket client) {
-        try (client;
-                Socket server = new Socket(target.getHost(), target.getPort())) {
-            Thread.ofVirtual().start(() -> copy(server, client));
+        try (client) {
             byte[] method = client.getInputStream().readNBytes(3);
-            if (new String(method, StandardCharsets.US_ASCII).equals("GET")) {
+            boolean scrape = new String(method, StandardCharsets.US_ASCII).equals("GET");
+            if (scrape) {
                 scrapes.add(client);
             }
-            server.getOutputStream().write(method);
-            copy(client, server);
+            URI to = scrape ? scrapeTarget : target;
+            try (Socket server = new Socket(to.getHost(), to.getPort())) {
+                Thread.ofVirtual().start(() -> copy(server, client));
+                server.getOutputStream().write(method);
+                copy(client, server);
+            }
         } catch (IOException e) {
             LOG.debug("the target refuses a connection", e);
         }

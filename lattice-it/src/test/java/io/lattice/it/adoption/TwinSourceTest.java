@@ -194,15 +194,31 @@ class TwinSourceTest {
             trial.await(
                     "the client is found", status -> status.getBypass().contains("2 open streams"));
             address.redirect(twin);
-            address.disconnectScrapes();
+            address.redirectScrapes(twin);
 
             trial.awaitProblem(FOREIGN);
             assertThat(trial.status().getBypass()).contains("is not yet proven");
             assertThat(trial.run("adopt", "switch").err()).contains("nothing was changed");
         }
         address.redirect(trial.etcd());
-        address.disconnectScrapes();
+        address.redirectScrapes(trial.etcd());
         trial.await("a switch is safe", AdoptionStatus::getSwitchable);
+    }
+
+    @Test
+    void anotherProcessBehindOpenConnectionsCostsASnapshot() throws IOException {
+        prepare("substitute", 1, "");
+        restoreTwin();
+        Trial.enlarge(trial.etcd().client(0));
+        follow();
+        trial.awaitRelayedWrite(0);
+
+        address.redirectScrapes(twin);
+
+        trial.awaitLog(0, "has another start time");
+        trial.awaitRelayedWrite(0);
+        assertThat(trial.lattice().process(0).logText())
+                .containsSubsequence("has another start time", "copies a snapshot");
     }
 
     @Test

@@ -39,6 +39,9 @@ final class ConnectionKeeper implements Runnable {
     /// Why the endpoint responds but cannot be used, or null.
     private volatile @Nullable String refusal;
 
+    /// The process of the first connection that [#noteProcess] has replaced since the last snapshot, or null.
+    private volatile @Nullable SourceProcess displaced;
+
     /// A connection, and the process to which it led at first.
     record Kept(SourceConnection connection, Optional<SourceProcess> process) {}
 
@@ -74,13 +77,27 @@ final class ConnectionKeeper implements Runnable {
     /// Replaces the connection if its member now appears as another process, so that the new one is proven or refused.
     void noteProcess(SourceProcess found) {
         current()
-                .filter(open ->
-                        open.process()
-                                .map(known ->
-                                        known.member().equals(found.member())
-                                                && !known.equals(found))
-                                .orElse(true))
-                .ifPresent(open -> open.connection().abandon());
+                .ifPresent(open -> {
+                    SourceProcess known = open.process().orElse(null);
+                    if (known == null
+                            || (known.member().equals(found.member()) && !known.equals(found))) {
+                        if (displaced == null) {
+                            displaced = known;
+                        }
+                        open.connection().abandon();
+                    }
+                });
+    }
+
+    /// Returns the open connection if its process has taken another's place although no connection had ended.
+    Optional<Kept> substitute() {
+        SourceProcess former = displaced;
+        return current()
+                .filter(open -> former != null && !open.process().equals(Optional.of(former)));
+    }
+
+    void acceptSubstitute() {
+        displaced = null;
     }
 
     @Override

@@ -107,6 +107,7 @@ final class FollowSession {
                         member,
                         snapshot -> {
                             load(snapshot, inStep);
+                            link.acceptSubstitutes();
                             noteProven();
                             hashes.offer(snapshot);
                         });
@@ -200,7 +201,8 @@ final class FollowSession {
                         .process(member)
                         .filter(SourceProcess::hasStart)
                         .filter(link::knowsProcess)
-                        .isEmpty();
+                        .isEmpty()
+                || link.hasSubstitute();
     }
 
     private void load(SnapshotExport snapshot, boolean inStep)
@@ -256,6 +258,10 @@ final class FollowSession {
     /// Asks for what makes no event, as far as that is due.
     private void poll(ChangeFeed feed) throws IOException, InterruptedException {
         if (System.nanoTime() - probeNanos >= 0) {
+            if (link.hasSubstitute()) {
+                throw new SourceException(
+                        "a member of etcd has another start time, so its history is checked again");
+            }
             requireDelivery(feed, probe());
             verifier.report("endpoints", Iterables.getFirst(link.refusals().values(), null));
         }

@@ -83,6 +83,19 @@ final class SourceLink implements AutoCloseable {
         }
     }
 
+    /// Returns whether a proven member has changed its process behind an open connection. Either its clock was set, or a
+    /// proxy has moved all connections to another etcd, in which case they still prove each other.
+    boolean hasSubstitute() {
+        return keepers.stream()
+                .flatMap(keeper -> keeper.substitute().stream())
+                .anyMatch(kept -> isProven(kept.connection()));
+    }
+
+    /// Records that a snapshot has shown the copy's history.
+    void acceptSubstitutes() {
+        keepers.forEach(ConnectionKeeper::acceptSubstitute);
+    }
+
     /// Returns why endpoints that respond cannot be used, by endpoint.
     Map<String, String> refusals() {
         Map<String, String> found = new TreeMap<>();
