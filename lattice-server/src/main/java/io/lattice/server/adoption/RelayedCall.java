@@ -127,7 +127,7 @@ final class RelayedCall {
                                 : FAILING_POSITION_TIMEOUT);
         Optional<SourceLink.Answer> answer = link.await(link.ask(), patience);
         boolean admitted =
-                optional && !report.getUsersOutdated()
+                (optional && !report.getUsersOutdated())
                         ? answer.isEmpty() || answer.get().position().admitsLike(users)
                         : answer.isPresent() && link.confirms(answer.get(), users);
         if (!admitted
