@@ -243,7 +243,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         route,
                         id,
                         caller,
-                        users -> requireRenewable(route.keyspace(), caller, users, id),
+                        users -> {
+                            if (users.enabled()) {
+                                requireRenewable(route.keyspace(), caller.permissions(users), id);
+                            }
+                        },
                         answer::renewed,
                         () -> own.renew(id, answer),
                         answer::failed);
@@ -272,7 +276,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             scans.of(keyspace)
                     .execute(() -> {
                         try {
-                            requireRenewable(keyspace, caller, auth, id);
+                            requireRenewable(keyspace, permissions, id);
                         } catch (RuntimeException e) {
                             refused.accept(e);
                             return;
@@ -282,13 +286,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         };
     }
 
-    private void requireRenewable(int keyspace, Caller caller, AuthState auth, long id) {
-        if (auth.enabled()) {
-            Permissions permissions = caller.permissions(auth);
-            require(permissions.user());
-            try (ReadView view = group.store().view()) {
-                require(permissions.lease(id, new LeaseReader(view, keyspace)::allWithin));
-            }
+    private void requireRenewable(int keyspace, Permissions permissions, long id) {
+        require(permissions.user());
+        try (ReadView view = group.store().view()) {
+            require(permissions.lease(id, new LeaseReader(view, keyspace)::allWithin));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.server.adoption;
 
+import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.groups.GroupCalls;
@@ -7,6 +8,7 @@ import io.lattice.proto.store.Adoption;
 import io.lattice.raft.ClusterLife;
 import io.lattice.server.config.SourceConfig;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 
 /// What a node provides for following etcd clusters, and its limits.
@@ -25,6 +27,12 @@ public record AdoptionResources(
 
     ClusterLife life() {
         return groups.life();
+    }
+
+    /// Returns the voters of a group, or none if the group was removed.
+    List<Manifest.Replica> voters(String group) {
+        var found = manifests.current().groups().get(group);
+        return found == null ? List.of() : found.voters();
     }
 
     /// Checks that this cluster has begun an adoption. A restored or forced copy of it must leave that etcd alone.

@@ -24,7 +24,6 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 
 /// Begins an adoption once every voter of the tenant's group has found that it can follow the source. Thread-safe.
@@ -78,14 +77,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     /// Returns etcd's cluster ID if every node that may become the leader can follow it.
     private long checkOnAllVoters(HostedTenant tenant, StartAdoptionRequest request)
             throws InterruptedException {
-        List<Manifest.Replica> voters =
-                Objects.requireNonNull(
-                                resources
-                                        .manifests()
-                                        .current()
-                                        .groups()
-                                        .get(tenant.tenant().group()))
-                        .voters();
+        List<Manifest.Replica> voters = resources.voters(tenant.tenant().group());
         Map<Manifest.Replica, CheckSourceReply> replies =
                 resources
                         .groups()

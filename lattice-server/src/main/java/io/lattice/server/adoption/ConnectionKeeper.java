@@ -187,10 +187,7 @@ final class ConnectionKeeper implements Runnable {
 
     /// Returns the member's Raft index, after checking its cluster ID and that it has reached an earlier index.
     private long requireIndex(SourceMember member, long reached) throws SourceException {
-        StatusResponse status = member.status();
-        if (status.getHeader().getClusterId() != tenant.adoption().getClusterId()) {
-            throw new SourceException(endpoint + " now belongs to another cluster");
-        }
+        StatusResponse status = member.statusIn(tenant.adoption().getClusterId());
         if (status.getRaftIndex() < reached) {
             throw new SourceException(
                     "%s: found the Raft index %d, as after a restore; allowed %d or more"

@@ -277,11 +277,8 @@ final class FollowSession {
         long revision = member.revision();
         // After the linearizable read, the member's index is at least the one that any member has
         // reported before.
-        StatusResponse status = member.status();
+        StatusResponse status = member.statusIn(tenant.adoption().getClusterId());
         long knownIndex = reporter.latest().getRaftIndex();
-        if (status.getHeader().getClusterId() != tenant.adoption().getClusterId()) {
-            throw new SourceException(member.endpoint() + " now belongs to another cluster");
-        }
         if (writer.isCopied() && revision < writer.revision()) {
             throw SourceException.restored(
                     "%s: found revision %d; allowed %d or more"

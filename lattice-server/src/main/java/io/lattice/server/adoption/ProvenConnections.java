@@ -29,17 +29,12 @@ final class ProvenConnections {
     private static final int ROUNDS = 3;
     private static final Duration MARK_TIMEOUT = Duration.ofSeconds(2);
 
-    private final OtherNodes others;
+    private final PeerMarks others;
 
     /// The lineage for which each connection was proven.
     private final Map<SourceConnection, Long> lineages = new ConcurrentHashMap<>();
 
-    /// Has another node of the group run [#mark].
-    interface OtherNodes {
-        Optional<SourceMark> mark(long lineage) throws InterruptedException;
-    }
-
-    ProvenConnections(OtherNodes others) {
+    ProvenConnections(PeerMarks others) {
         this.others = others;
     }
 

@@ -129,7 +129,7 @@ final class RelayedCall {
         boolean admitted =
                 (optional && !report.getUsersOutdated())
                         ? answer.isEmpty() || answer.get().position().admitsLike(users)
-                        : answer.isPresent() && link.confirms(answer.get(), users);
+                        : answer.isPresent() && link.users().confirms(answer.get(), users);
         if (!admitted
                 && (login == null
                         || answer.isEmpty()
@@ -141,7 +141,7 @@ final class RelayedCall {
     private static boolean mayLogIn(
             SourceLink link, SourceLink.Answer answer, AuthState users, String name) {
         try {
-            return link.keepsAccess(answer, users, name, false);
+            return link.users().keepsAccess(answer, users, name, false);
         } catch (StatusRuntimeException e) {
             LOG.debug("a login tries another member of etcd", e);
             answer.connection().noteFailure();
@@ -179,7 +179,7 @@ final class RelayedCall {
         SourceLink.Answer answer =
                 link.await(asked, Blocking.deadline(POSITION_TIMEOUT).minimum(deadline))
                         .orElseThrow(() -> new RefusalException(Refusal.FENCED));
-        if (!link.isProven(answer.connection()) || !link.confirms(answer, before.auth())) {
+        if (!link.isProven(answer.connection()) || !link.users().confirms(answer, before.auth())) {
             throw new RefusalException(Refusal.FENCED);
         }
         if (answer.position().revision() < before.completeRevision()) {

@@ -95,10 +95,14 @@ record RelayedKeepAlive(
 
     private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
         return !answer.position().authEnabled()
-                || link.confirms(answer, users)
+                || link.users().confirms(answer, users)
                 || (users.enabled()
-                        && link.keepsAccess(
-                                answer, users, caller.in(users).name(), caller.isCertified()));
+                        && link.users()
+                                .keepsAccess(
+                                        answer,
+                                        users,
+                                        caller.in(users).name(),
+                                        caller.isCertified()));
     }
 
     private Deadline memberDeadline() {

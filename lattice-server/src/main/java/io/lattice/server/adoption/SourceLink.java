@@ -2,7 +2,6 @@ package io.lattice.server.adoption;
 
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
-import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
@@ -104,29 +103,8 @@ final class SourceLink implements AutoCloseable {
         return found;
     }
 
-    /// Returns whether etcd certainly admits the same clients as a copy with these users.
-    boolean confirms(Answer answer, AuthState users) {
-        return answer.position().admitsLike(users)
-                && (!users.enabled() || descendsFrom(answer, users));
-    }
-
-    /// Returns whether a user of the copy has lost nothing in etcd, although other users may have changed.
-    ///
-    /// @param certified whether its password does not matter
-    /// @throws StatusRuntimeException if the member fails
-    boolean keepsAccess(Answer answer, AuthState users, String name, boolean certified) {
-        long revision = answer.position().authRevision();
-        KeptAccess kept = answer.connection().keptAccess(users);
-        return users.enabled()
-                && answer.position().authEnabled()
-                && (certified || (descendsFrom(answer, users) && kept.keepsPasswords(revision)))
-                && kept.keepsPermissions(revision, name);
-    }
-
-    /// Returns whether etcd has had these users at their revision. A restored etcd may have had others, and the copy may
-    /// have taken those by now.
-    private boolean descendsFrom(Answer answer, AuthState users) {
-        return isProven(answer.connection()) && users.equals(tenant.state().auth());
+    UserConfirmation users() {
+        return new UserConfirmation(tenant, this::isProven);
     }
 
     /// Begins to ask for etcd's position. Concurrent calls share one request.

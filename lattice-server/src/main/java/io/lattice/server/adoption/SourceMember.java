@@ -188,6 +188,17 @@ final class SourceMember implements AutoCloseable {
         return call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
     }
 
+    /// Returns the status, after checking that the member still belongs to a cluster.
+    StatusResponse statusIn(long clusterId) throws SourceException {
+        StatusResponse status = status();
+        if (status.getHeader().getClusterId() != clusterId) {
+            throw new SourceException(
+                    "%s now belongs to another cluster: found the cluster ID %x; allowed %x"
+                            .formatted(endpoint, status.getHeader().getClusterId(), clusterId));
+        }
+        return status;
+    }
+
     /// Fails unless the caller has the role root, or authentication is disabled.
     void requireRoot() {
         var _ = call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
