@@ -35,7 +35,11 @@ final class Forwarder implements AutoCloseable {
 
     /// Leads new connections to another server. The open ones stay.
     void redirect(TestCluster server) {
-        target = URI.create(server.clientUrl(0));
+        redirect(server.clientUrl(0));
+    }
+
+    void redirect(String url) {
+        target = URI.create(url);
         scrapeTarget = target;
     }
 

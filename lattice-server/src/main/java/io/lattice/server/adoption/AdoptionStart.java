@@ -121,6 +121,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
                 if (!found.problem().isEmpty()) {
                     throw new SourceException(found.problem());
                 }
+                new ProxyCheck(found.member()).run();
                 if (found.clusterId() != first.clusterId()) {
                     throw new SourceException(
                             "found %s and %s in different clusters; allowed members of one"

@@ -165,6 +165,7 @@ final class ConnectionKeeper implements Runnable {
         long openedSecond = Instant.now().getEpochSecond();
         long index = tenant.adoption().getReport().getRaftIndex();
         member.logIn();
+        new ProxyCheck(member).run();
         var _ = member.position(tenant.state().auth().enabled(), SourceMember.CALL_TIMEOUT);
         shutOut.set(false);
         index = requireIndex(member, index);
@@ -177,7 +178,7 @@ final class ConnectionKeeper implements Runnable {
                 connection.noteCompared();
             }
             if (heartbeat.isExpired()) {
-                // A proxy may keep the connection open while the member behind it is replaced.
+                // This finds a dead connection, and a member that an unrecognised proxy replaced.
                 index = requireIndex(member, index);
                 heartbeat = Blocking.deadline(HEARTBEAT_PAUSE);
             }

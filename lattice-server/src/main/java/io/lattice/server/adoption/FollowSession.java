@@ -87,6 +87,7 @@ final class FollowSession {
 
     /// Follows the member, and returns once the tenant has switched.
     void run() throws IOException, InterruptedException {
+        new ProxyCheck(member).run();
         boolean inStep =
                 writer.isCopied()
                         && link.proven().isInStep(connection, reporter.latest().getLineage());
@@ -183,7 +184,7 @@ final class FollowSession {
         leases.complete(deadline);
         connection.requireOpen();
         if (feed.hasEnded()) {
-            // Behind a proxy, only the watch shows that this is still the checked process.
+            // Behind an unrecognised proxy, only the watch shows that etcd is the same process.
             throw new SourceException("the watch of %s has ended".formatted(member.endpoint()));
         }
     }
@@ -193,7 +194,7 @@ final class FollowSession {
     }
 
     /// Returns whether even a connection that is in step needs a snapshot. A large etcd is spared that if the member's
-    /// process is a known one, because a proxy may keep all connections open while etcd is replaced.
+    /// process is a known one, because an unrecognised proxy may keep all connections open while etcd is replaced.
     private boolean needsSnapshot(long revision) throws InterruptedException {
         return revision - writer.revision() > REPLAYED_REVISIONS_MAX
                 || hashes.isSmall()

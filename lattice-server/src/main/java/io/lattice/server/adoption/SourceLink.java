@@ -82,8 +82,8 @@ final class SourceLink implements AutoCloseable {
         }
     }
 
-    /// Returns whether a proven member has changed its process behind an open connection. Either its clock was set, or a
-    /// proxy has moved all connections to another etcd, in which case they still prove each other.
+    /// Returns whether a proven member has changed its process behind an open connection. Either its clock was set, or an
+    /// unrecognised proxy has moved all connections to another etcd, in which case they still prove each other.
     boolean hasSubstitute() {
         return keepers.stream()
                 .flatMap(keeper -> keeper.substitute().stream())

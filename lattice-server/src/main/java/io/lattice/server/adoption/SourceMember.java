@@ -3,6 +3,7 @@ package io.lattice.server.adoption;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
@@ -290,6 +291,30 @@ final class SourceMember implements AutoCloseable {
         }
     }
 
+    /// Makes a small read, whose headers an interceptor can see and change.
+    void readWith(ClientInterceptor interceptor) {
+        try {
+            var _ =
+                    send(
+                            KVGrpc.getRangeMethod(),
+                            probe().setSerializable(true).build(),
+                            Blocking.deadline(CALL_TIMEOUT),
+                            interceptor);
+        } catch (StatusRuntimeException e) {
+            throw named(e);
+        }
+    }
+
+    /// Asks for a watch with an ID, ends it at once, and returns the ID that it got.
+    long createdWatchId(long requested) throws InterruptedException {
+        try (Watch watch =
+                new Watch(
+                        WatchCreateRequest.newBuilder().setWatchId(requested),
+                        within(CALL_TIMEOUT))) {
+            return watch.id;
+        }
+    }
+
     private static RangeRequest.Builder probe() {
         return RangeRequest.newBuilder().setKey(LOWEST_KEY).setCountOnly(true);
     }
@@ -346,6 +371,7 @@ final class SourceMember implements AutoCloseable {
     /// One watch on a stream of its own. One thread reads it, and any thread may close it.
     final class Watch implements AutoCloseable {
         private final ResponseStream<WatchResponse> call;
+        private final long id;
 
         private Watch(WatchCreateRequest.Builder create, CallOptions options)
                 throws InterruptedException {
@@ -361,7 +387,7 @@ final class SourceMember implements AutoCloseable {
                 close();
                 throw named(Status.DEADLINE_EXCEEDED.asException());
             }
-            var _ = next();
+            id = next().getWatchId();
         }
 
         /// Waits for the next response, which may name a compaction that has ended the watch.
@@ -407,11 +433,18 @@ final class SourceMember implements AutoCloseable {
     }
 
     /// Makes a call with one request and one response. A failure has etcd's own status.
-    <Q, A> A send(MethodDescriptor<Q, A> method, Q request, Deadline deadline) {
+    <Q, A> A send(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Deadline deadline,
+            ClientInterceptor... interceptors) {
         for (boolean mayLogIn = login != null; ; mayLogIn = false) {
             try {
                 return ClientCalls.blockingUnaryCall(
-                        channel, method, CallOptions.DEFAULT.withDeadline(deadline), request);
+                        ClientInterceptors.intercept(channel, interceptors),
+                        method,
+                        CallOptions.DEFAULT.withDeadline(deadline),
+                        request);
             } catch (StatusRuntimeException e) {
                 if (!mayLogIn || !needsLogin(e)) {
                     throw e;

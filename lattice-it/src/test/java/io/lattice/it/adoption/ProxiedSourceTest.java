@@ -1,0 +1,122 @@
+package io.lattice.it.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.EtcdKind;
+import io.lattice.it.cluster.Etcdctl;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.Ports;
+import io.lattice.it.cluster.ServerProcess;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.etcdserverpb.KVGrpc;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A proxy that could move an open connection to another etcd is refused, and a TCP proxy is not.
+@Tag("faults")
+class ProxiedSourceTest {
+    @RegisterExtension static final Clusters clusters = new Clusters();
+
+    private static final String REFUSED = "found an HTTP/2 proxy, which ";
+
+    @AutoClose private static Forwarder address;
+    private static TestCluster etcd;
+    private static TestCluster lattice;
+
+    @TempDir Path folder;
+    @AutoClose private ServerProcess proxy;
+
+    @BeforeAll
+    static void startClusters() throws IOException {
+        etcd = clusters.plain("etcd", new EtcdKind(false), 1);
+        address = new Forwarder(etcd);
+        lattice =
+                clusters.plain(
+                        "lattice",
+                        new LatticeKind(
+                                Trial.source("prod", address.url())
+                                        + Trial.tenant("refused")
+                                        + Trial.tenant("tcp")
+                                        + Trial.tenant("later")),
+                        1);
+    }
+
+    /// Leads all of Lattice's connections through a proxy.
+    private void insert(Proxy kind) throws IOException {
+        int port = Ports.free();
+        String url = "http://127.0.0.1:" + port;
+        proxy = kind.start(port, etcd, folder);
+        Await.until(
+                "the proxy serves",
+                Trial.LIMIT,
+                () -> new Etcdctl(url, null).run("get", "k").exit() == 0,
+                proxy::logText);
+        address.redirect(url);
+        address.disconnect();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NGINX, adds the header `server`",
+        "HAPROXY_HTTP, filters headers",
+        "GRPC_PROXY, renumbers watches"
+    })
+    void theStartIsRefused(Proxy kind, String evidence) throws IOException {
+        Trial trial = new Trial(etcd, lattice, "refused");
+        insert(kind);
+
+        assertThatThrownBy(() -> trial.start("prod")).hasMessageContaining(REFUSED + evidence);
+        assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
+    }
+
+    @Test
+    void aTcpProxyIsFollowed() throws IOException {
+        Trial trial = new Trial(etcd, lattice, "tcp");
+        insert(Proxy.HAPROXY_TCP);
+
+        trial.start("prod");
+        trial.awaitEqual();
+
+        assertThat(write(trial)).isEqualTo(etcd.client(0).revision());
+    }
+
+    @Test
+    void aProxyThatAppearsLaterGetsNoWriteAndFeedsNoCopy() throws IOException {
+        Trial trial = new Trial(etcd, lattice, "later");
+        address.redirect(etcd);
+        trial.start("prod");
+        trial.awaitEqual();
+        long copied = trial.status().getRevision();
+
+        insert(Proxy.HAPROXY_HTTP);
+        trial.awaitProblem(REFUSED);
+        trial.etcdctl("put", "direct", "1");
+
+        assertThatThrownBy(() -> write(trial)).hasMessageContaining("cannot relay calls");
+        assertThat(trial.status().getRevision()).isEqualTo(copied);
+
+        address.redirect(etcd);
+        trial.awaitEqual();
+        assertThat(write(trial)).isEqualTo(copied + 2);
+    }
+
+    /// Writes through Lattice, and returns the revision.
+    private static long write(Trial trial) {
+        return KVGrpc.newBlockingStub(trial.copy(0))
+                .put(Trial.put("k", 1).build())
+                .getHeader()
+                .getRevision();
+    }
+}
