@@ -17,13 +17,20 @@ public final class CallFailures {
 
     /// Returns the description with its cause. For the usual mistakes with TLS, it names the mistake instead.
     public static String reason(Status status) {
+        return reason(status, false);
+    }
+
+    /// Returns the same as [#reason(Status)], but does not advise TLS if the connection is known to use it.
+    public static String reason(Status status, boolean secure) {
         // gRPC appends the names of Netty's handlers to the failure of a connection.
         String text =
                 String.valueOf(status.getDescription()).replaceFirst("\nChannel Pipeline: .*", "");
         Throwable cause = status.getCause();
         if (cause == null) {
+            String advice =
+                    secure ? "" : "; if it is running and uses TLS, give certificates and https://";
             return text.equals("Network closed for unknown reason")
-                    ? "the endpoint has closed the connection; if it is running and uses TLS, give certificates and https://"
+                    ? "the endpoint has closed the connection" + advice
                     : text;
         }
         if (cause instanceof NotSslRecordException

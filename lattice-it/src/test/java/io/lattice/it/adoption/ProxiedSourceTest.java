@@ -53,17 +53,22 @@ class ProxiedSourceTest {
                         1);
     }
 
-    /// Leads all of Lattice's connections through a proxy.
-    private void insert(Proxy kind) throws IOException {
+    /// Starts a proxy, and returns its URL once it serves.
+    private String start(Proxy kind, TestCluster target) throws IOException {
         int port = Ports.free();
-        String url = "http://127.0.0.1:" + port;
-        proxy = kind.start(port, etcd, folder);
+        String url = target.clientUrl(0).replaceFirst("\\d+$", String.valueOf(port));
+        proxy = kind.start(port, target, folder);
         Await.until(
                 "the proxy serves",
                 Trial.LIMIT,
-                () -> new Etcdctl(url, null).run("get", "k").exit() == 0,
+                () -> new Etcdctl(url, target.tls()).run("get", "k").exit() == 0,
                 proxy::logText);
-        address.redirect(url);
+        return url;
+    }
+
+    /// Leads all of Lattice's connections through a proxy.
+    private void insert(Proxy kind) throws IOException {
+        address.redirect(start(kind, etcd));
         address.disconnect();
     }
 
@@ -90,6 +95,21 @@ class ProxiedSourceTest {
         trial.awaitEqual();
 
         assertThat(write(trial)).isEqualTo(etcd.client(0).revision());
+    }
+
+    @Test
+    void aTcpProxyThatTerminatesTlsAllowsASwitchWithoutForce() throws IOException {
+        TestCluster secure = clusters.secure("tls-etcd", new EtcdKind(false), 1);
+        String source =
+                Trial.secureSource("prod", secure)
+                        .replace(secure.endpoints(), start(Proxy.HAPROXY_TLS, secure));
+        Trial trial =
+                new Trial(secure, clusters.plain("tls", new LatticeKind(source), 1), "default");
+
+        trial.start("prod");
+
+        assertThat(trial.await("a switch is safe", AdoptionStatus::getSwitchable).getBypass())
+                .isEmpty();
     }
 
     @Test

@@ -9,12 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /// The real proxies that operators put in front of etcd.
 enum Proxy {
     NGINX,
     HAPROXY_HTTP,
     HAPROXY_TCP,
+    HAPROXY_TLS,
     GRPC_PROXY;
 
     private static final String NGINX_CONFIG =
@@ -53,6 +55,18 @@ enum Proxy {
                 server etcd @target
             """;
 
+    private static final String HAPROXY_TLS_CONFIG =
+            """
+            global
+                ssl-load-extra-del-ext
+                ca-base @tls
+                crt-base @tls
+            listen etcd
+                mode tcp
+                bind @address ssl crt server.crt alpn h2,http/1.1
+                server etcd @target ssl crt client.crt ca-file ca.crt alpn h2,http/1.1
+            """;
+
     /// Starts the proxy on a loopback port, in front of an etcd's first member. It may not listen yet.
     ServerProcess start(int port, TestCluster etcd, Path folder) throws IOException {
         Route route =
@@ -71,6 +85,10 @@ enum Proxy {
                                     route.write(NGINX_CONFIG));
                     case HAPROXY_HTTP -> haproxy(route.write(HAPROXY_HTTP_CONFIG));
                     case HAPROXY_TCP -> haproxy(route.write(HAPROXY_TCP_CONFIG));
+                    case HAPROXY_TLS -> {
+                        String tls = Objects.requireNonNull(etcd.tls()).folder().toString();
+                        yield haproxy(route.write(HAPROXY_TLS_CONFIG.replace("@tls", tls)));
+                    }
                     case GRPC_PROXY ->
                             List.of(
                                     Tools.pinned("etcd").toString(),

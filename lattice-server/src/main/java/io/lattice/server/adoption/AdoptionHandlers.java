@@ -86,7 +86,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         if (state.isFollowing() && !request.getForce()) {
             if (AdoptionVerdict.hasClients(adoption)) {
                 throw refusal(
-                        "nothing was changed: clients have written through Lattice in the last %d s, and would find an empty store. Point them back to etcd, or add --force"
+                        "nothing was changed: clients have tried to write or to renew leases through Lattice in the last %d s, and would find an empty store. Point them back to etcd, or add --force"
                                 .formatted(AdoptionVerdict.RELAYED_SECONDS));
             }
             if (adoption.getAbortedFencesCount() > 0) {

@@ -2,6 +2,7 @@ package io.lattice.server.adoption;
 
 import com.google.common.collect.Maps;
 import io.grpc.StatusRuntimeException;
+import io.lattice.proto.etcdserverpb.Member;
 import io.lattice.proto.store.DirectClients;
 import io.lattice.proto.store.SwitchAttempt;
 import java.io.IOException;
@@ -113,14 +114,23 @@ final class BypassMeter implements Runnable {
                     counters,
                     (one, other) -> one.streams() < other.streams() ? one : other);
         }
-        int count = followed.memberCount();
-        if (all.size() < count) {
-            throw new SourceException(
-                    "found endpoints for %d members of etcd; allowed all %d"
-                            .formatted(all.size(), count));
+        for (Member member : followed.members()) {
+            if (all.values().stream().noneMatch(counters -> counters.isOf(member.getID()))) {
+                throw unmetered(member);
+            }
         }
         calls = Map.copyOf(Maps.transformValues(all, EtcdCounters::calls));
         return all.values();
+    }
+
+    private static SourceException unmetered(Member member) {
+        String name = "%x %s".formatted(member.getID(), member.getName()).strip();
+        return new SourceException(
+                member.getIsLearner()
+                        ? "found the learner %s; allowed only voting members, so promote or remove it"
+                                .formatted(name)
+                        : "found no endpoint for the member %s; allowed a source that lists every member"
+                                .formatted(name));
     }
 
     private EtcdCounters read(SourceMetrics metrics, SourceMember member)

@@ -55,6 +55,10 @@ record EtcdCounters(String member, long calls, long streams) {
                 member, calls, open.values().stream().mapToLong(count -> Math.max(0, count)).sum());
     }
 
+    boolean isOf(long memberId) {
+        return member.equals("server_id=\"%x\"".formatted(memberId));
+    }
+
     private static void count(Map<String, Long> open, String labels, long change) {
         Matcher method = LASTING.matcher(labels);
         if (method.find()) {

@@ -1,5 +1,6 @@
 package io.lattice.server.adoption;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.etcdserverpb.AlarmType;
@@ -64,13 +65,14 @@ final class SourceCluster implements AutoCloseable {
             String problem = problem(member, status);
             return new Survey(
                     member, status, problem.isEmpty() ? "" : member.endpoint() + ": " + problem);
-        } catch (StatusRuntimeException e) {
+        } catch (SourceException | StatusRuntimeException e) {
             return new Survey(
                     member, StatusResponse.getDefaultInstance(), SourceException.describe(e));
         }
     }
 
-    private static String problem(SourceMember member, StatusResponse status) {
+    private static String problem(SourceMember member, StatusResponse status)
+            throws SourceException, InterruptedException {
         if (status.getHeader().getClusterId() == 0) {
             return "found a server without a cluster ID, such as kine; allowed etcd 3.5 or later";
         }
@@ -78,14 +80,22 @@ final class SourceCluster implements AutoCloseable {
             return "found version %s; allowed etcd 3.5 or later".formatted(status.getVersion());
         }
         if (status.getIsLearner()) {
-            return "found a learner; allowed a voting member";
+            return "found a learner; allowed a voting member, so leave this endpoint out";
         }
         if (status.getLeader() == 0) {
             return "the member has no leader";
         }
-        return member.isLattice()
-                ? "found a node of this or another Lattice cluster; allowed etcd"
-                : "";
+        try {
+            return member.isLattice()
+                    ? "found a node of this or another Lattice cluster; allowed etcd"
+                    : "";
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.INTERNAL) {
+                // Some proxies garble etcd's response to an unknown call.
+                new ProxyCheck(member).run();
+            }
+            throw e;
+        }
     }
 
     /// Returns the member to follow. That is a follower if possible, because hashes and snapshots burden it.

@@ -78,7 +78,8 @@ final class SourceLink implements AutoCloseable {
                     .filter(keeper -> keeper.endpoint().equals(endpoint))
                     .forEach(keeper -> keeper.noteProcess(process));
             throw new SourceException(
-                    endpoint + " is not yet proven to be a member of the followed etcd");
+                    endpoint
+                            + " is not yet proven to be a member of the followed etcd; if that lasts, check that it always leads to the same member");
         }
     }
 

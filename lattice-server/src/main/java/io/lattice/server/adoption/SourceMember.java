@@ -38,6 +38,7 @@ import io.lattice.proto.etcdserverpb.LeaseStatus;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.Member;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
@@ -57,6 +58,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -262,10 +264,10 @@ final class SourceMember implements AutoCloseable {
         return call(KVGrpc.getRangeMethod(), probe().build()).getHeader().getRevision();
     }
 
-    /// Returns the number of the cluster's members, including learners.
-    int memberCount() {
+    /// Returns the cluster's members, including learners.
+    List<Member> members() {
         return call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
-                .getMembersCount();
+                .getMembersList();
     }
 
     /// Returns the compact revision if it is above a known one, and otherwise that one. Only a refused watch names
@@ -486,7 +488,7 @@ final class SourceMember implements AutoCloseable {
                     case DEADLINE_EXCEEDED -> "no response in time";
                     case UNIMPLEMENTED ->
                             "found a server without all of etcd's calls, such as kine; allowed etcd 3.5 or later";
-                    default -> CallFailures.reason(status);
+                    default -> CallFailures.reason(status, "https".equals(endpoint.getScheme()));
                 };
         boolean denied =
                 Stream.of(Refusal.PERMISSION_DENIED, Refusal.USER_EMPTY, Refusal.USER_NOT_FOUND)
