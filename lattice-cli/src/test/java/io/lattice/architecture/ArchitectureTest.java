@@ -96,6 +96,7 @@ class ArchitectureTest {
                     "SignatureSchemes",
                     "SnapshotInstallation",
                     "StreamThread",
+                    "TermWriter",
                     "UnaryCalls",
                     "UnaryMethods",
                     "UnaryResponse");

@@ -1,6 +1,7 @@
 package io.lattice.it.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
@@ -9,6 +10,8 @@ import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.DiskFaults;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.MoveLeaderRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
@@ -166,6 +169,27 @@ class DiskFaultTest {
         cluster.startNode(0);
         cluster.awaitReady(0);
         assertHas(cluster, 0, 0);
+    }
+
+    /// After a restart in its former term, the node would let a former leader replace the entries.
+    @Test
+    void aNodeAcknowledgesNothingInATermThatItsDiskHasRefused() {
+        TestCluster cluster = start("term-forgotten", 3, "");
+        int former = cluster.awaitLeader();
+        int next = (former + 1) % 3;
+        int victim = (former + 2) % 3;
+        put(cluster, next, 0);
+        long nextId = cluster.client(next).status().getHeader().getMemberId();
+        faults.inject(cluster.node(victim), DiskFaults.Mode.FAIL, "*/raft-meta.tmp");
+
+        var _ =
+                MaintenanceGrpc.newBlockingStub(cluster.client(former).channel())
+                        .withDeadlineAfter(LIMIT)
+                        .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(nextId).build());
+        cluster.kill(former);
+
+        assertThatThrownBy(() -> put(cluster, next, 1)).isInstanceOf(StatusRuntimeException.class);
+        assertEndedForItsDisk(cluster, victim, LIMIT);
     }
 
     @Test

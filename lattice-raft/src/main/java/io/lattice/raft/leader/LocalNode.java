@@ -44,7 +44,7 @@ public record LocalNode(
         return new Vitals(
                 leads,
                 term,
-                statusOf(term),
+                isStored(term),
                 new Vitals.Log(
                         view.startIndex(),
                         view.lastIndex(),
@@ -58,9 +58,9 @@ public record LocalNode(
                 leads ? appenders.followers() : List.of());
     }
 
-    private TermFile.Status statusOf(long term) {
+    private boolean isStored(long term) {
         try {
-            return termFile.status(term);
+            return termFile.isStored(term);
         } catch (IOException e) {
             throw new UncheckedIOException("term and vote can't be read", e);
         }

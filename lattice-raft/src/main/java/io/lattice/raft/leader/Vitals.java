@@ -1,6 +1,5 @@
 package io.lattice.raft.leader;
 
-import io.lattice.raft.log.TermFile;
 import io.lattice.raft.ratis.Follower;
 import io.lattice.raft.write.Voters;
 import java.util.List;
@@ -9,7 +8,7 @@ import java.util.List;
 ///
 /// @param leads whether this node is the leader, ready or not
 /// @param term the latest term that this node has seen
-/// @param termFile whether that term is on disk
+/// @param termStored whether that term is on disk
 /// @param log the log's progress indexes
 /// @param workedMs the CPU time that the apply thread has used, in milliseconds
 /// @param refusedNanos how long Ratis has rejected every entry for lack of capacity although none
@@ -21,7 +20,7 @@ import java.util.List;
 record Vitals(
         boolean leads,
         long term,
-        TermFile.Status termFile,
+        boolean termStored,
         Log log,
         long workedMs,
         long refusedNanos,

@@ -1,6 +1,5 @@
 package io.lattice.raft.leader;
 
-import io.lattice.raft.log.TermFile;
 import io.lattice.raft.ratis.Follower;
 import java.time.Duration;
 import java.util.HashMap;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A leader that is the only voter does not give up leadership because of a slow disk, since it
 /// would only elect itself again. On leaders and followers alike, the watchdog ends the process if
-/// fsyncs or the applying of entries hang for a minute, or if the disk fails to store Ratis' term.
+/// fsyncs, the storing of Ratis' term or the applying of entries hang for a minute.
 ///
 /// Durations are sums of the intervals between checks, and each interval counts for at most half a
 /// second. So the time during which the process was paused is not blamed on the disk. Runs on the
@@ -36,8 +35,7 @@ public final class Watchdog {
     /// succeeded or failed by then.
     static final Duration PAUSE = Duration.ofSeconds(5);
 
-    /// How long the disk may make no progress before a leader gives up leadership. A term that the
-    /// disk has failed to store ends the process after the same time.
+    /// How long the disk may make no progress before a leader gives up leadership.
     static final Duration DISK_SLOW = Duration.ofSeconds(5);
 
     /// How long the disk may make no progress before the process ends, because nothing that this
@@ -101,7 +99,6 @@ public final class Watchdog {
     private final Map<String, Stall> storing = new HashMap<>();
     private long checkedNanos;
     private long termUnstoredNanos;
-    private long termRefusedNanos;
     private long ledTerm = -1;
     private long leadingNanos;
     private long pausedNanos = PAUSE.toNanos();
@@ -135,15 +132,10 @@ public final class Watchdog {
                         log.applied() + vitals.workedMs(),
                         log.committed() <= log.applied(),
                         elapsed);
-        observeTerm(vitals.termFile(), elapsed);
+        termUnstoredNanos = vitals.termStored() ? 0 : termUnstoredNanos + elapsed;
         if (!endsProcess(syncingNanos, applyingNanos)) {
             lead(vitals, syncingNanos, applyingNanos, elapsed);
         }
-    }
-
-    private void observeTerm(TermFile.Status status, long elapsed) {
-        termUnstoredNanos = status == TermFile.Status.STORED ? 0 : termUnstoredNanos + elapsed;
-        termRefusedNanos = status == TermFile.Status.NOT_STORED ? termRefusedNanos + elapsed : 0;
     }
 
     private boolean endsProcess(long syncingNanos, long applyingNanos) {
@@ -156,10 +148,6 @@ public final class Watchdog {
             node.fatal(
                     "the Raft log's disk doesn't take a new term",
                     since("not stored", termUnstoredNanos));
-        } else if (termRefusedNanos >= DISK_SLOW.toNanos()) {
-            node.fatal(
-                    "the Raft log's disk refused a new term",
-                    since("not stored", termRefusedNanos));
         } else {
             return false;
         }

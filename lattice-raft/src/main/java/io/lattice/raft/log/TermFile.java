@@ -12,45 +12,26 @@ import java.util.Properties;
 /// and vote. Not thread-safe.
 ///
 /// Ratis raises its term in memory before it replaces the file, and makes no promise to other nodes
-/// until the file is replaced. If the write fails, Ratis only logs the error, and may then wait for
-/// other nodes forever. If the disk hangs, so does everything that needs Ratis' lock. Only this
-/// check reveals either failure.
+/// until the file is replaced. If the disk hangs, so does everything that needs Ratis' lock. Only
+/// this check reveals that.
 public final class TermFile {
     private static final String NAME = "raft-meta";
 
     private final Path file;
-    private final Path scratch;
     private long storedTerm;
 
     public TermFile(Path logFolder) {
         this.file = logFolder.resolve(NAME);
-        this.scratch = logFolder.resolve(NAME + ".tmp");
-    }
-
-    /// Whether a term has been stored on disk.
-    public enum Status {
-        STORED,
-        /// The file with the term is being written or fsynced.
-        BEING_STORED,
-        /// The term is not on disk, and no write of it is in progress.
-        NOT_STORED
     }
 
     /// Returns whether a term is on disk. Reads the disk only if the term differs from the one last
     /// read from the file.
-    public Status status(long term) throws IOException {
-        if (term == storedTerm) {
-            return Status.STORED;
+    public boolean isStored(long term) throws IOException {
+        if (term != storedTerm) {
+            storedTerm = read();
         }
-        // Checked before the file is read, because the temporary file disappears once it replaces
-        // the file.
-        boolean underWay = Files.exists(scratch);
-        storedTerm = read();
         // The file may be newer than the term that Ratis reported a moment ago.
-        if (term <= storedTerm) {
-            return Status.STORED;
-        }
-        return underWay ? Status.BEING_STORED : Status.NOT_STORED;
+        return term <= storedTerm;
     }
 
     private long read() throws IOException {

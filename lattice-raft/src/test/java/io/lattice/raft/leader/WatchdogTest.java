@@ -2,7 +2,6 @@ package io.lattice.raft.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.log.TermFile;
 import io.lattice.raft.ratis.Follower;
 import io.lattice.raft.write.Voters;
 import java.time.Duration;
@@ -30,7 +29,7 @@ class WatchdogTest {
         private final List<String> asked = new ArrayList<>();
         private boolean leads = true;
         private long term = 5;
-        private TermFile.Status termFile = TermFile.Status.STORED;
+        private boolean termStored = true;
         private long last = 10;
         private long flushed = 10;
         private long committed = 10;
@@ -57,7 +56,7 @@ class WatchdogTest {
             return new Vitals(
                     leads,
                     term,
-                    termFile,
+                    termStored,
                     new Vitals.Log(3, last, flushed, committed, applied),
                     workedMs,
                     refusedNanos,
@@ -180,19 +179,9 @@ class WatchdogTest {
     }
 
     @Test
-    void aTermThatTheDiskRefusedEndsTheProcessSoon() {
-        node.leads = false;
-        node.termFile = TermFile.Status.NOT_STORED;
-
-        pass(Watchdog.DISK_SLOW);
-
-        assertThat(node.done).containsExactly("fatal: the Raft log's disk refused a new term");
-    }
-
-    @Test
     void aTermThatHangsOnItsWayToTheDiskEndsTheProcessLater() {
         node.leads = false;
-        node.termFile = TermFile.Status.BEING_STORED;
+        node.termStored = false;
 
         pass(Watchdog.DISK_HUNG.minus(LOOK));
         assertThat(node.done).isEmpty();

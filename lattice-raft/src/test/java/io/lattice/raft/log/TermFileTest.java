@@ -22,30 +22,20 @@ class TermFileTest {
 
     @Test
     void withoutAFileTheTermIsZero() throws IOException {
-        assertThat(file().status(0)).isEqualTo(TermFile.Status.STORED);
-        assertThat(file().status(1)).isEqualTo(TermFile.Status.NOT_STORED);
+        assertThat(file().isStored(0)).isTrue();
+        assertThat(file().isStored(1)).isFalse();
     }
 
     @Test
     void aTermIsStoredOnceTheFileHasItOrALaterOne() throws IOException {
         TermFile file = file();
         store(3);
-        assertThat(file.status(3)).isEqualTo(TermFile.Status.STORED);
-        assertThat(file.status(4)).isEqualTo(TermFile.Status.NOT_STORED);
+        assertThat(file.isStored(3)).isTrue();
+        assertThat(file.isStored(4)).isFalse();
 
         store(5);
 
-        assertThat(file.status(4)).isEqualTo(TermFile.Status.STORED);
-        assertThat(file.status(5)).isEqualTo(TermFile.Status.STORED);
-    }
-
-    @Test
-    void aFileThatIsBeingWrittenIsSeen() throws IOException {
-        TermFile file = file();
-        store(3);
-        Files.createFile(folder.resolve("raft-meta.tmp"));
-
-        assertThat(file.status(3)).isEqualTo(TermFile.Status.STORED);
-        assertThat(file.status(4)).isEqualTo(TermFile.Status.BEING_STORED);
+        assertThat(file.isStored(4)).isTrue();
+        assertThat(file.isStored(5)).isTrue();
     }
 }
