@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.observability.OutputQueue;
+
 /// The operations that a command performs on its own process: registering a shutdown hook,
 /// signalling readiness, and halting. Tests substitute a fake.
 interface HostProcess {
@@ -18,6 +20,7 @@ interface HostProcess {
 
                 @Override
                 public void halt(int status) {
+                    OutputQueue.flushAll();
                     Runtime.getRuntime().halt(status);
                 }
             };
@@ -28,7 +31,7 @@ interface HostProcess {
     /// Notifies the service manager that started the process that the node is ready.
     void ready();
 
-    /// Ends the process immediately. When called from a shutdown action, it sets the exit status,
-    /// which would otherwise be 128 plus the signal number.
+    /// Flushes the log and ends the process. When called from a shutdown action, it sets the exit
+    /// status, which would otherwise be 128 plus the signal number.
     void halt(int status);
 }

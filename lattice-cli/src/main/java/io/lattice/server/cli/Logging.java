@@ -10,19 +10,16 @@ import ch.qos.logback.core.Layout;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.filter.Filter;
-import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.FilterReply;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Telemetry;
-import io.lattice.server.config.LogOutputs;
 import io.lattice.server.observability.EtcdConsoleLines;
 import io.lattice.server.observability.EtcdLog;
 import io.lattice.server.observability.JsonLines;
 import io.lattice.server.observability.LogForm;
 import io.lattice.server.observability.PlainLines;
-import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,7 +27,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /// Configures Logback for the process. By default the log goes to standard output, where the
-/// service manager or container runtime collects it.
+/// service manager or container runtime collects it. No thread waits for a node's log
+/// ([QueuedAppender]).
 final class Logging {
     private static final String OWN = "io.lattice";
 
@@ -123,24 +121,7 @@ final class Logging {
                 telemetry.jsonLogs() ? new JsonLines(form) : plainEncoder(context, form);
         encoder.setContext(context);
         encoder.start();
-        boolean toError = target.equals(LogOutputs.STDERR);
-        if (!toError && !target.equals(LogOutputs.STDOUT)) {
-            LogOutputs outputs = telemetry.logOutputs();
-            return RollingFile.open(
-                    context,
-                    target,
-                    Path.of(target),
-                    encoder,
-                    outputs.fileBytesMax(),
-                    outputs.filesMax());
-        }
-        ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
-        console.setContext(context);
-        console.setName(target);
-        console.setTarget((toError ? ConsoleTarget.SystemErr : ConsoleTarget.SystemOut).getName());
-        console.setEncoder(encoder);
-        console.start();
-        return console;
+        return QueuedAppender.open(context, telemetry.logOutputs(), target, encoder);
     }
 
     /// Restricts logging to errors, for commands that print their results.
@@ -157,7 +138,8 @@ final class Logging {
         redirectJavaLogging(LogLevel.ERROR);
     }
 
-    /// Sends the audit log to its own file, regardless of the log level.
+    /// Sends the audit log to its own file, regardless of the log level. Its lines are not queued,
+    /// because each is written before its call ends.
     private static void auditLog(LoggerContext context, LatticeConfig.@Nullable AuditLog audit) {
         ch.qos.logback.classic.Logger logger = context.getLogger(AuditLog.LOGGER);
         logger.setAdditive(false);

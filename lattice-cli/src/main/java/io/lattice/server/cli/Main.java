@@ -38,8 +38,8 @@ public final class Main {
     public static void main(String[] arguments) {
         Logging.useLogback();
         EventLoops.fitToProcessors();
-        PrintWriter out = terminal(System.out);
-        PrintWriter err = terminal(System.err);
+        PrintWriter out = terminal(StandardStreams.following(() -> System.out));
+        PrintWriter err = terminal(StandardStreams.following(() -> System.err));
         NodeRunner runner = new NodeRunner(new NodeStarter(), HostProcess.REAL);
         int status = run(out, err, System.getenv(), runner, arguments);
         out.flush();

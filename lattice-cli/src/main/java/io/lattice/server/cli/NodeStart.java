@@ -78,6 +78,8 @@ final class NodeStart {
     static void startLog(LatticeConfig config, LogForm form, List<String> notices)
             throws IOException {
         Logging.configure(config.telemetry(), form);
+        // The log has taken the real streams by now, so that its lines pass only one queue.
+        StandardStreams.queue();
         notices.forEach(LOG::warn);
         ConfigLoader.notices(config).forEach(LOG::warn);
         config.contradictions().forEach(problem -> LOG.warn("{}", problem));

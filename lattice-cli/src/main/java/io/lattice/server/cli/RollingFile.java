@@ -1,7 +1,6 @@
 package io.lattice.server.cli;
 
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
@@ -20,14 +19,14 @@ final class RollingFile {
     /// Creates and starts an appender.
     ///
     /// @param filesMax the number of rotated files to keep
-    static RollingFileAppender<ILoggingEvent> open(
+    static <E> RollingFileAppender<E> open(
             LoggerContext context,
             String name,
             Path path,
-            Encoder<ILoggingEvent> encoder,
+            Encoder<E> encoder,
             long bytesMax,
             int filesMax) {
-        RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+        RollingFileAppender<E> file = new RollingFileAppender<>();
         file.setContext(context);
         file.setName(name);
         file.setFile(path.toString());
@@ -39,7 +38,7 @@ final class RollingFile {
         older.setMinIndex(1);
         older.setMaxIndex(filesMax);
         older.start();
-        SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+        SizeBasedTriggeringPolicy<E> size = new SizeBasedTriggeringPolicy<>();
         size.setContext(context);
         size.setMaxFileSize(new FileSize(bytesMax));
         // By default Logback checks the size once a minute, and a busy node would far exceed it.

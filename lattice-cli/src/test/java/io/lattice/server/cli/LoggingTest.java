@@ -25,9 +25,9 @@ import io.lattice.server.config.LatticeConfig.AuditLog;
 import io.lattice.server.config.LatticeConfig.LogLevel;
 import io.lattice.server.config.LatticeConfig.Telemetry;
 import io.lattice.server.config.LogOutputs;
+import io.lattice.server.observability.OutputQueue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -54,9 +55,6 @@ class LoggingTest {
 
     private final PrintStream console = System.out;
     private final ByteArrayOutputStream captured = new ByteArrayOutputStream();
-
-    /// Of the captured, what this thread wrote: nodes that earlier tests closed may still log by their timers.
-    private final ByteArrayOutputStream own = new ByteArrayOutputStream();
 
     @AfterEach
     void restore() throws JoranException {
@@ -121,7 +119,7 @@ class LoggingTest {
             server.shutdownNow().awaitTermination();
         }
 
-        assertThat(captured.toString(StandardCharsets.UTF_8))
+        assertThat(captured())
                 .contains("own debug")
                 .doesNotContain(secret)
                 .doesNotContainIgnoringCase(
@@ -136,9 +134,7 @@ class LoggingTest {
         grpc.log(java.util.logging.Level.WARNING, "Stream Error", new IOException("too large"));
         grpc.warning("another");
 
-        assertThat(captured.toString(StandardCharsets.UTF_8))
-                .contains("another")
-                .doesNotContain("Stream Error", "too large");
+        assertThat(captured()).contains("another").doesNotContain("Stream Error", "too large");
     }
 
     @Test
@@ -152,9 +148,7 @@ class LoggingTest {
                 new Object[] {"channel", "UnknownHostException"});
         grpc.warning("another");
 
-        assertThat(captured.toString(StandardCharsets.UTF_8))
-                .contains("another")
-                .doesNotContain("UnknownHostException");
+        assertThat(captured()).contains("another").doesNotContain("UnknownHostException");
     }
 
     @Test
@@ -168,9 +162,7 @@ class LoggingTest {
         ratis.warn(line, "CANCELLED: client cancelled");
         ratis.warn(line, "INTERNAL: broken frame");
 
-        assertThat(captured.toString(StandardCharsets.UTF_8))
-                .contains("broken frame")
-                .doesNotContain("client cancelled");
+        assertThat(captured()).contains("broken frame").doesNotContain("client cancelled");
     }
 
     @Test
@@ -180,9 +172,7 @@ class LoggingTest {
         java.util.logging.Logger.getLogger("org.library").warning("library warning");
         java.util.logging.Logger.getLogger("org.library").info("library info");
 
-        assertThat(captured.toString(StandardCharsets.UTF_8))
-                .contains("WARN  library")
-                .doesNotContain("library info");
+        assertThat(captured()).contains("WARN  library").doesNotContain("library info");
     }
 
     @Test
@@ -209,7 +199,7 @@ class LoggingTest {
                 .asString()
                 .startsWith("{")
                 .contains("\"who\":\"client\"");
-        assertThat(own.toString(StandardCharsets.UTF_8)).isEmpty();
+        assertThat(own()).isEmpty();
     }
 
     @Test
@@ -286,19 +276,19 @@ class LoggingTest {
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
 
         String thread = "[" + Thread.currentThread().getName() + "]";
-        assertThat(own.toString(StandardCharsets.UTF_8)).contains("own info");
+        assertThat(own()).contains("own info");
         assertThat(Files.readString(file).lines().filter(line -> line.contains(thread)))
-                .containsExactlyElementsOf(own.toString(StandardCharsets.UTF_8).lines().toList());
+                .containsExactlyElementsOf(own().lines().toList());
     }
 
     @Test
     void withoutAnAuditLogNothingIsWrittenDown() {
         log(LogLevel.TRACE, false);
-        own.reset();
+        captured.reset();
 
         LoggerFactory.getLogger("lattice.audit").info("who");
 
-        assertThat(own.toString(StandardCharsets.UTF_8)).isEmpty();
+        assertThat(own()).isEmpty();
     }
 
     @Test
@@ -321,9 +311,7 @@ class LoggingTest {
             library.join();
         }
 
-        assertThat(captured.toString(StandardCharsets.UTF_8))
-                .contains("own info")
-                .doesNotContain("library debug");
+        assertThat(captured()).contains("own info").doesNotContain("library debug");
     }
 
     /// As if the thread had been stopped in the middle.
@@ -338,9 +326,17 @@ class LoggingTest {
             root.iteratorForAppenders().forEachRemaining(appender -> appender.doAppend(line));
         }
 
-        assertThat(own.toString(StandardCharsets.UTF_8))
-                .contains("late WARN")
-                .doesNotContain("late DEBUG");
+        assertThat(own()).contains("late WARN").doesNotContain("late DEBUG");
+    }
+
+    @Test
+    void droppedLinesAreReportedInTheFormOfTheLog() {
+        log(LogLevel.ERROR, true);
+
+        LoggerFactory.getLogger("io.lattice.a.b").error("x".repeat(3 << 20));
+
+        assertThat(own()).isEmpty();
+        assertThat(captured()).contains("lines were dropped", "\"left_out\":1");
     }
 
     @Test
@@ -365,26 +361,25 @@ class LoggingTest {
         LoggerFactory.getLogger("io.lattice.a.b").info("own info");
         LoggerFactory.getLogger("io.lattice.a.b").debug("own debug");
         LoggerFactory.getLogger("org.library").info("library info");
-        return own.toString(StandardCharsets.UTF_8);
+        return own();
     }
 
     private void captureConsole() {
-        Thread test = Thread.currentThread();
-        OutputStream both =
-                new OutputStream() {
-                    @Override
-                    public void write(int one) {
-                        write(new byte[] {(byte) one}, 0, 1);
-                    }
+        System.setOut(new PrintStream(captured, true, StandardCharsets.UTF_8));
+    }
 
-                    @Override
-                    public void write(byte[] bytes, int from, int length) {
-                        captured.write(bytes, from, length);
-                        if (Thread.currentThread() == test) {
-                            own.write(bytes, from, length);
-                        }
-                    }
-                };
-        System.setOut(new PrintStream(both, true, StandardCharsets.UTF_8));
+    private String captured() {
+        OutputQueue.flushAll();
+        return captured.toString(StandardCharsets.UTF_8);
+    }
+
+    /// Returns this thread's lines. Nodes that earlier tests have closed may still log.
+    private String own() {
+        String thread = Thread.currentThread().getName();
+        return captured()
+                .lines()
+                .filter(line ->
+                        line.contains("[" + thread + "]") || line.contains('"' + thread + '"'))
+                .collect(Collectors.joining("\n"));
     }
 }

@@ -19,7 +19,9 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +33,8 @@ import org.slf4j.LoggerFactory;
 /// on a client stream. Read-only calls are logged only if that is configured. The client's identity
 /// is determined once per connection. Values and passwords are never logged; see [AuditedFields].
 ///
-/// Runs on the event loops. The line is written synchronously, before the call's status is sent.
+/// The line is written synchronously, before the call's status is sent. That always happens on the
+/// call's event loop. The threads of consensus also end calls, and must not wait for the file.
 public final class AuditLog extends ServerTransportFilter implements ServerInterceptor {
     /// The logger's name.
     public static final String LOGGER = "lattice.audit";
@@ -84,6 +87,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     private final RequestIds ids;
     private final TenantNames tenants;
     private final BiPredicate<ServerCall<?, ?>, Metadata> maintenance;
+    private final Supplier<Executor> loops;
 
     /// A callback that receives the user of a call once authentication has identified it.
     @FunctionalInterface
@@ -115,11 +119,14 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     ///
     /// @param reads whether read-only calls are logged too
     /// @param maintenance tests whether an administrator looks after a customer, which is always logged
+    /// @param loops returns the event loop of the call that is starting
     public AuditLog(
             boolean reads,
             RequestIds ids,
             TenantNames tenants,
-            BiPredicate<ServerCall<?, ?>, Metadata> maintenance) {
+            BiPredicate<ServerCall<?, ?>, Metadata> maintenance,
+            Supplier<Executor> loops) {
+        this.loops = loops;
         this.maintenance = maintenance;
         this.reads = reads;
         this.ids = ids;
@@ -141,12 +148,16 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                         Objects.requireNonNullElse(tenants.of(call, headers), NO_TENANT),
                         ids.of(headers));
         boolean streams = !call.getMethodDescriptor().getType().clientSendsOneMessage();
+        Executor loop = loops.get();
         ServerCall<Q, R> watched =
                 new SimpleForwardingServerCall<>(call) {
                     @Override
                     public void close(Status status, Metadata trailers) {
-                        entry.end(status.getCode());
-                        super.close(status, trailers);
+                        entry.outcome = status.getCode();
+                        loop.execute(() -> {
+                            entry.end();
+                            super.close(status, trailers);
+                        });
                     }
                 };
         return new SimpleForwardingServerCallListener<>(start(entry, watched, headers, next)) {
@@ -163,7 +174,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
 
             @Override
             public void onCancel() {
-                entry.end(Status.Code.CANCELLED);
+                entry.end();
                 super.onCancel();
             }
         };
@@ -217,6 +228,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
         private final String id;
         private volatile String user = NO_USER;
         private volatile String request = "";
+        private volatile Status.Code outcome = Status.Code.CANCELLED;
         private boolean ended;
 
         Entry(String method, String who, String from, String tenant, String id) {
@@ -227,7 +239,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
             this.id = id;
         }
 
-        private void end(Status.Code outcome) {
+        private void end() {
             synchronized (this) {
                 if (ended) {
                     return;
@@ -237,7 +249,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
             write(outcome.name());
         }
 
-        private void write(String outcome) {
+        private void write(String result) {
             LOG.info(
                     "{} {} {} {} {} {} {} {}",
                     keyValue("who", who),
@@ -246,7 +258,7 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
                     keyValue("tenant", tenant),
                     keyValue("operation", method),
                     keyValue("request", request),
-                    keyValue("outcome", outcome),
+                    keyValue("outcome", result),
                     keyValue("request_id", id));
         }
     }

@@ -21,6 +21,19 @@ public final class CallLoop {
                 ThreadExecutorMap.currentExecutor(), "a call came outside of an event loop");
     }
 
+    /// Returns an executor for the loop of the call that is starting on this thread. A task that is
+    /// given to it on that loop runs at once.
+    public static Executor direct() {
+        EventExecutor loop = current();
+        return task -> {
+            if (loop.inEventLoop()) {
+                task.run();
+            } else {
+                later(loop, task);
+            }
+        };
+    }
+
     /// Queues a task, unless the loop has ended.
     public static void later(Executor loop, Runnable task) {
         try {

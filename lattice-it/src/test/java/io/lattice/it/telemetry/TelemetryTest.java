@@ -107,6 +107,7 @@ class TelemetryTest {
                         "lattice_dirty_epoch_total",
                         "lattice_relayed_calls_total",
                         "lattice_delayed_calls_total",
+                        "lattice_log_lines_dropped_total",
                         "lattice_quota_throttled_total",
                         "lattice_replication_lag_entries",
                         "lattice_wal_fsync_duration_seconds_bucket",

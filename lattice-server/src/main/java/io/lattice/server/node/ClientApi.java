@@ -22,6 +22,7 @@ import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.inspect.ViewExchange;
 import io.lattice.gateway.routing.TenantRouter;
 import io.lattice.gateway.rpc.CallLimits;
+import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.rpc.ServiceMethods;
 import io.lattice.gateway.security.ClientName;
@@ -82,7 +83,8 @@ final class ClientApi {
                                 audited.reads(),
                                 telemetry.requestIds(),
                                 admission::tenantName,
-                                admission::isMaintenance);
+                                admission::isMaintenance,
+                                CallLoop::direct);
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
         this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
         admission.onOverQuota(load::countRefusal);

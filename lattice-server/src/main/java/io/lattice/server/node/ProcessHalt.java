@@ -1,5 +1,6 @@
 package io.lattice.server.node;
 
+import io.lattice.server.observability.OutputQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -33,16 +34,17 @@ public final class ProcessHalt {
     /// Halts the process immediately, because continuing could lose acknowledged writes or make
     /// replicas diverge.
     static void halt(String what, Throwable cause) {
-        // Logging may block, on a full disk for example, and must not keep the process alive.
-        Thread.ofPlatform()
-                .daemon()
-                .name("lattice-halt")
-                .start(() -> {
-                    LockSupport.parkNanos(HALT_NANOS);
-                    Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
-                });
         try {
+            // Logging may load classes from a disk that hangs, and must not keep the process alive.
+            Thread.ofPlatform()
+                    .daemon()
+                    .name("lattice-halt")
+                    .start(() -> {
+                        LockSupport.parkNanos(HALT_NANOS);
+                        Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
+                    });
             LOG.error("ending the process: {}", what, cause);
+            OutputQueue.flushAll();
         } finally {
             Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
         }

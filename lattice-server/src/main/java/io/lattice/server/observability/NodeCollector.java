@@ -48,6 +48,10 @@ final class NodeCollector extends Collector {
                 "lattice_apply_duration_seconds",
                 "How long committed log entries took to be applied, each a batch of commands.",
                 DurationHistogram.sum(instruments.applies().get()));
+        families.counter(
+                "lattice_log_lines_dropped_total",
+                "Lines that were dropped because an output of the log was too slow.",
+                OutputQueue.droppedLines());
         instruments.calls().collect(families);
         return families.toList();
     }

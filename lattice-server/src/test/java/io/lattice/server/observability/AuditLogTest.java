@@ -27,7 +27,9 @@ import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -134,11 +136,36 @@ class AuditLogTest {
     void readsAreLeftOutUnlessWanted() {
         RangeRequest request = RangeRequest.newBuilder().setKey(utf8("k")).build();
 
-        call(new AuditLog(false, new RequestIds(), (_, _) -> "acme", (_, _) -> false), request);
+        call(audit(false, Runnable::run), request);
         assertThat(lines.list).isEmpty();
 
-        call(new AuditLog(true, new RequestIds(), (_, _) -> "acme", (_, _) -> false), request);
+        call(audit(true, Runnable::run), request);
         assertThat(json()).singleElement().asString().contains("KV/Range");
+    }
+
+    @Test
+    void theEventLoopWritesTheLineAndThenTheStatus() {
+        List<Runnable> loop = new ArrayList<>();
+        FakeCall<RangeRequest, ?> call = new FakeCall<>(KVGrpc.getRangeMethod());
+        audit(true, loop::add)
+                .interceptCall(
+                        call,
+                        new Metadata(),
+                        (audited, _) -> {
+                            audited.close(Status.UNAVAILABLE, new Metadata());
+                            return new ServerCall.Listener<>() {};
+                        });
+        assertThat(lines.list).isEmpty();
+        assertThat(call.closed).isFalse();
+
+        loop.forEach(Runnable::run);
+
+        assertThat(json()).singleElement().asString().contains("\"outcome\":\"UNAVAILABLE\"");
+        assertThat(call.closed).isTrue();
+    }
+
+    private static AuditLog audit(boolean reads, Executor loop) {
+        return new AuditLog(reads, new RequestIds(), (_, _) -> "acme", (_, _) -> false, () -> loop);
     }
 
     private static TxnRequest txn() {
@@ -163,11 +190,7 @@ class AuditLogTest {
 
     private <Q extends Message, R> void call(
             MethodDescriptor<Q, R> method, Q request, Status outcome) {
-        call(
-                new AuditLog(false, new RequestIds(), (_, _) -> "acme", (_, _) -> false),
-                method,
-                request,
-                outcome);
+        call(audit(false, Runnable::run), method, request, outcome);
     }
 
     private static <Q extends Message, R> void call(
@@ -202,6 +225,7 @@ class AuditLogTest {
     /// A call without a transport.
     private static final class FakeCall<Q, R> extends ServerCall<Q, R> {
         private final MethodDescriptor<Q, R> method;
+        private boolean closed;
 
         FakeCall(MethodDescriptor<Q, R> method) {
             this.method = method;
@@ -217,7 +241,9 @@ class AuditLogTest {
         public void sendMessage(R message) {}
 
         @Override
-        public void close(Status status, Metadata trailers) {}
+        public void close(Status status, Metadata trailers) {
+            closed = true;
+        }
 
         @Override
         public boolean isCancelled() {
