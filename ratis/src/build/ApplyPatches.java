@@ -3,6 +3,7 @@ import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.TypeKind;
@@ -31,6 +32,9 @@ import java.util.stream.Stream;
 final class ApplyPatches {
     private static final String PACKAGE = "org.apache.ratis.";
     private static final int CHECKSUM_BYTES = 8;
+
+    /// The words of a rule for a call, without its fields.
+    private static final int CALL_WORDS = 6;
 
     private final Path sources;
     private final Path official;
@@ -78,7 +82,7 @@ final class ApplyPatches {
             case "rely" -> {}
             case "replace" -> replace(name);
             case "method" -> hook(name, rule[3], replacingMethod(rule[3], rule[4]));
-            case "call" -> hook(name, rule[4], replacingCall(rule[3], rule[4], rule[5]));
+            case "call" -> hook(name, rule[4], replacingCall(rule[3], rule[4], rule[5], fields(rule)));
             default -> problems.add("found " + rule[0] + "; allowed rely, replace, method, call");
         }
     }
@@ -156,21 +160,48 @@ final class ApplyPatches {
         code.return_(TypeKind.from(type.returnType()));
     }
 
-    private ClassTransform replacingCall(String caller, String called, String hook) {
+    /// Returns the fields that a rule for a call names after its hook.
+    private List<FieldModel> fields(String[] rule) throws IOException {
+        List<String> names = List.of(rule).subList(CALL_WORDS, rule.length);
+        List<FieldModel> all = ClassFile.of().parse(file(classes, rule[1], ".class")).fields();
+        List<FieldModel> found = new ArrayList<>();
+        for (String name : names) {
+            all.stream()
+                    .filter(field -> field.fieldName().equalsString(name))
+                    .findAny()
+                    .ifPresentOrElse(
+                            found::add, () -> problems.add(rule[1] + " has no field " + name));
+        }
+        return found;
+    }
+
+    private ClassTransform replacingCall(
+            String caller, String called, String hook, List<FieldModel> fields) {
         return ClassTransform.transformingMethodBodies(
                 method -> method.methodName().equalsString(caller),
                 (code, element) -> {
-                    if (element instanceof InvokeInstruction call
-                            && call.name().equalsString(called)) {
+                    if (element instanceof InvokeInstruction call && isCallOf(called, call)) {
                         MethodTypeDesc type = call.typeSymbol();
                         if (call.opcode() != Opcode.INVOKESTATIC) {
                             type = type.insertParameterTypes(0, call.owner().asSymbol());
+                        }
+                        for (FieldModel field : fields) {
+                            ClassDesc owner = field.parent().orElseThrow().thisClass().asSymbol();
+                            ClassDesc value = field.fieldTypeSymbol();
+                            code.aload(0).getfield(owner, field.fieldName().stringValue(), value);
+                            type = type.insertParameterTypes(type.parameterCount(), value);
                         }
                         invoke(code, hook, type);
                     } else {
                         code.with(element);
                     }
                 });
+    }
+
+    private static boolean isCallOf(String called, InvokeInstruction call) {
+        String name = call.name().stringValue();
+        return called.equals(name)
+                || called.equals(call.owner().asSymbol().displayName() + "." + name);
     }
 
     private void invoke(CodeBuilder code, String hook, MethodTypeDesc type) {

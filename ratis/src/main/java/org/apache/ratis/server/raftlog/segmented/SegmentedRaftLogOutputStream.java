@@ -12,7 +12,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.zip.CRC32C;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -108,10 +107,8 @@ public class SegmentedRaftLogOutputStream implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try {
+        try (out) {
             flush();
-        } finally {
-            IOUtils.cleanup(LOG, out);
         }
     }
 
