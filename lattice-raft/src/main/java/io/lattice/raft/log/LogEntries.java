@@ -1,5 +1,6 @@
 package io.lattice.raft.log;
 
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ public final class LogEntries {
     /// @param current the group's folder with the segments; it need not exist
     /// @throws IOException if a segment is damaged
     public static void read(Path current, Consumer<LogEntryProto> sink) throws IOException {
-        if (!Files.isDirectory(current)) {
+        if (!FileTrees.exists(current)) {
             return;
         }
         List<LogSegmentPath> segments;

@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -68,7 +69,7 @@ public final class LogRepair {
     /// @return the range of entries that the log holds
     /// @throws DirectoryException if the log is damaged
     public static LogExtent run(Path current, long covered) throws IOException {
-        if (!Files.isDirectory(current)) {
+        if (!FileTrees.exists(current)) {
             return LogExtent.NONE;
         }
         long known = KnownIndex.read(current);
@@ -105,9 +106,10 @@ public final class LogRepair {
     private static List<Segment> segments(Path current) throws IOException {
         List<Segment> found = new ArrayList<>();
         try (Stream<Path> files = Files.list(current)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
+            for (Path file : files.toList()) {
                 Matcher name = SEGMENT.matcher(file.getFileName().toString());
-                if (name.matches()) {
+                if (name.matches()
+                        && Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
                     found.add(Segment.of(file, name));
                 }
             }

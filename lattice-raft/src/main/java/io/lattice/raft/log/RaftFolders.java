@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /// Locates, moves and cleans up the folders in which Ratis keeps one Raft group's log. Used while
 /// Ratis does not have the log open, except for the fsync of a log that Ratis has just created.
@@ -28,13 +27,13 @@ public final class RaftFolders {
     }
 
     /// Returns whether a log exists, even an empty one. If it does, this node may have voted.
-    public boolean hasLog() {
-        return Files.exists(log().resolve(PROMISES));
+    public boolean hasLog() throws IOException {
+        return FileTrees.exists(log().resolve(PROMISES));
     }
 
-    /// Returns whether Ratis has stored a configuration beside the log.
-    public boolean hasConfiguration() {
-        return Files.exists(new CommittedConfiguration(log()).file());
+    /// Returns whether a configuration is stored beside the log.
+    public boolean hasConfiguration() throws IOException {
+        return FileTrees.exists(new CommittedConfiguration(log()).file());
     }
 
     /// Moves the log to the folder `log` in a directory, and leaves behind an empty log with the
@@ -59,7 +58,7 @@ public final class RaftFolders {
     /// behind. The directory is created if necessary. Use this only for a Raft identity that will
     /// never vote again.
     public void moveAll(Path directory) throws IOException {
-        if (Files.exists(group)) {
+        if (FileTrees.exists(group)) {
             FileTrees.createDirectories(directory);
             Files.move(group, directory.resolve("log"));
             FileTrees.sync(directory);
@@ -89,31 +88,27 @@ public final class RaftFolders {
     ///
     /// A crash while Ratis creates the group's folder leaves a folder without a term file, which
     /// Ratis would mistake for a group. Such a folder is deleted: the node has never voted in it,
-    /// and nothing in its first segment was ever acknowledged.
+    /// and nothing in its first segment was ever acknowledged. On a full disk, versions up to 0.4.0
+    /// left an empty term file instead.
     ///
     /// @param made whether this node's log of the group is known to have been fully created; a
     ///     missing term file is then corruption, and the folder is kept
     public void discardHalfMade(boolean made) throws IOException {
-        if (Files.exists(emptied())) {
-            if (Files.exists(log())) {
+        if (FileTrees.exists(emptied())) {
+            if (FileTrees.exists(log())) {
                 FileTrees.delete(emptied());
             } else {
                 Files.move(emptied(), log());
                 FileTrees.sync(group);
             }
         }
-        if (made || !Files.isDirectory(group) || hasLog()) {
+        if (made || (hasLog() && Files.size(log().resolve(PROMISES)) > 0)) {
             return;
         }
-        boolean established = false;
-        if (Files.isDirectory(log())) {
-            try (Stream<Path> files = Files.list(log())) {
-                established =
-                        files.map(file -> file.getFileName().toString())
-                                .anyMatch(name ->
-                                        name.startsWith("log_") && !name.equals(FIRST_SEGMENT));
-            }
-        }
+        boolean established =
+                FileTrees.list(log()).stream()
+                        .map(file -> file.getFileName().toString())
+                        .anyMatch(name -> name.startsWith("log_") && !name.equals(FIRST_SEGMENT));
         if (!established) {
             FileTrees.delete(group);
         }

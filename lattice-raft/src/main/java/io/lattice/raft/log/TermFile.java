@@ -1,10 +1,10 @@
 package io.lattice.raft.log;
 
+import com.google.common.primitives.Longs;
+import io.lattice.raft.files.TextFiles;
+import io.lattice.statemachine.storage.DamagedFile;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Properties;
 
@@ -35,13 +35,23 @@ public final class TermFile {
     }
 
     private long read() throws IOException {
-        Properties properties = new Properties();
-        try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
-            properties.load(reader);
-        } catch (NoSuchFileException e) {
-            // Ratis' term is 0 then, too.
-            return 0;
+        // Without a file, Ratis' term is 0, too.
+        return FileTrees.exists(file) ? term(TextFiles.properties(file)) : 0;
+    }
+
+    private long term(Properties stored) throws IOException {
+        Long term = Longs.tryParse(stored.getProperty("term", ""));
+        if (term == null || !stored.containsKey("votedFor")) {
+            throw DamagedFile.refusal(
+                    file, "it lacks the term or the vote, so this member could vote twice");
         }
-        return Long.parseLong(properties.getProperty("term", "0"));
+        return term;
+    }
+
+    /// Checks the file. Call this before Ratis opens the group.
+    ///
+    /// @throws IOException if the file is damaged
+    public void verify() throws IOException {
+        var _ = read();
     }
 }

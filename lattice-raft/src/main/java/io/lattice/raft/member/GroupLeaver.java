@@ -98,7 +98,7 @@ public record GroupLeaver(
         Path state = settings.dataDirectory().resolve(stamp);
         folders.moveLog(log);
         Path store = group.storeDirectory(settings.dataDirectory());
-        if (Files.exists(store)) {
+        if (FileTrees.exists(store)) {
             Files.createDirectories(state);
             Files.move(store, state.resolve("state"));
         }

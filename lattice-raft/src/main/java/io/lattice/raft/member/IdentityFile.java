@@ -53,8 +53,8 @@ record IdentityFile(List<Path> directories) {
         for (int i = 0; i < directories.size(); i++) {
             Path waiting = directories.get(i).resolve(SCRATCH_NAME);
             Path other = directories.get(1 - i).resolve(NAME);
-            if (Files.exists(waiting)
-                    && Files.exists(other)
+            if (FileTrees.exists(waiting)
+                    && FileTrees.exists(other)
                     && Files.mismatch(waiting, other) == -1) {
                 moveIntoPlace(directories.get(i));
             }
@@ -63,7 +63,7 @@ record IdentityFile(List<Path> directories) {
 
     static @Nullable Properties read(Path directory) throws IOException {
         Path file = directory.resolve(NAME);
-        return Files.exists(file) ? TextFiles.properties(file) : null;
+        return FileTrees.exists(file) ? TextFiles.properties(file) : null;
     }
 
     private static void refuseForeignFiles(Path directory) throws IOException {
@@ -86,6 +86,8 @@ record IdentityFile(List<Path> directories) {
 
     /// Replaces the file in both directories.
     void write(Properties content) throws IOException {
+        // A write that failed between its renames still needs its temporary file.
+        finishWrite();
         StringWriter text = new StringWriter();
         content.store(text, "Lattice: which node these files belong to. Do not edit.");
         for (Path directory : directories) {

@@ -70,7 +70,7 @@ public record LoneCluster(
             List<GroupSettings> forced = forcedGroups(former.raftId());
             beforeChanges.run();
             for (GroupSettings group : forced) {
-                if (Files.exists(store(group))) {
+                if (FileTrees.exists(store(group))) {
                     copyState(group, former, options);
                 }
                 detachFromEtcd(group.restoredState(settings), options);
@@ -208,7 +208,7 @@ public record LoneCluster(
         Path log = settings.walDirectory().resolve(stamp);
         Path state = settings.dataDirectory().resolve(stamp);
         new RaftFolders(settings.walDirectory(), group.id()).moveAll(log);
-        if (!Files.exists(store(group))) {
+        if (!FileTrees.exists(store(group))) {
             return;
         }
         FileTrees.createDirectories(state);

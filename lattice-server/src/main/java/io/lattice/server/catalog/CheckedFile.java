@@ -6,7 +6,6 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -19,10 +18,11 @@ record CheckedFile<M extends Message>(Path file, Parser<M> parser) {
     ///
     /// @throws IOException if the file cannot be read or is damaged
     @Nullable M read() throws IOException {
-        if (!Files.exists(file)) {
+        byte[] stored = FileTrees.read(file);
+        if (stored == null) {
             return null;
         }
-        ByteString bytes = ByteString.copyFrom(Files.readAllBytes(file));
+        ByteString bytes = ByteString.copyFrom(stored);
         ByteString content = bytes.substring(0, Math.max(0, bytes.size() - HASH_BYTES));
         if (!withHash(content).equals(bytes)) {
             throw new IOException(

@@ -5,7 +5,6 @@ import io.lattice.raft.files.TextFiles;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +39,7 @@ public record MembersFile(Path directory) {
     /// Returns the last written content, or empty if the membership has never changed.
     Optional<Known> read() throws IOException {
         Path file = directory.resolve(NAME);
-        if (!Files.exists(file)) {
+        if (!FileTrees.exists(file)) {
             return Optional.empty();
         }
         Properties stored = TextFiles.properties(file);

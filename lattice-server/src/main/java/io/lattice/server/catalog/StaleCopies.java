@@ -17,7 +17,6 @@ import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -89,8 +88,8 @@ public final class StaleCopies implements AutoCloseable {
         compared.putAll(
                 Objects.requireNonNullElse(file.read(), ComparedLogs.getDefaultInstance())
                         .getLogIdsMap());
-        if (Files.exists(dataDirectory.resolve(RestoredState.FOLDER))
-                && !Files.exists(dataDirectory.resolve(LifeKeeper.FILE))) {
+        if (FileTrees.exists(dataDirectory.resolve(RestoredState.FOLDER))
+                && !FileTrees.exists(dataDirectory.resolve(LifeKeeper.FILE))) {
             FileTrees.list(dataDirectory)
                     .forEach(entry -> restored.add(entry.getFileName().toString()));
         }

@@ -5,7 +5,6 @@ import io.lattice.server.config.InitialState;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +30,7 @@ public final class ManagedNode {
         }
         LatticeConfig.Paths paths = config.paths();
         Path mark = paths.dataDir().resolve(MARK);
-        if (!Files.exists(mark)) {
+        if (!FileTrees.exists(mark)) {
             try {
                 return LatticeNode.start(config, sockets);
             } catch (IOException e) {
@@ -62,7 +61,7 @@ public final class ManagedNode {
     }
 
     private static void moveAside(Path directory) throws IOException {
-        if (Files.exists(directory)) {
+        if (FileTrees.exists(directory)) {
             FileTrees.delete(aside(directory));
             FileTrees.moveOver(directory, aside(directory));
         }

@@ -1,6 +1,7 @@
 package io.lattice.statemachine.raft;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,8 +10,6 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogReader;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The newest Raft configuration that a member has applied or has received with a snapshot. It counts once the log's
 /// configuration entries are purged. Ratis reads it from the file `raft-meta.conf` when it opens the group.
@@ -22,8 +21,6 @@ import org.slf4j.LoggerFactory;
 ///
 /// @param logFolder the folder of the log's segments
 public record CommittedConfiguration(Path logFolder) {
-    private static final Logger LOG = LoggerFactory.getLogger(CommittedConfiguration.class);
-
     /// The name of the file in the folder of a received snapshot.
     static final String RECEIVED = "configuration";
 
@@ -32,18 +29,31 @@ public record CommittedConfiguration(Path logFolder) {
         return logFolder.resolve("raft-meta.conf");
     }
 
-    /// Returns the configuration, or null if none is stored. Like Ratis, this passes over a damaged file.
-    private @Nullable LogEntryProto read() throws IOException {
-        if (Files.notExists(file())) {
+    /// Returns the configuration in a file, or null if none is stored.
+    ///
+    /// Versions up to 0.4.0 emptied the file if the disk was full, and ended before they had applied the entry. The log
+    /// still has that entry.
+    private static @Nullable LogEntryProto read(Path file) throws IOException {
+        byte[] content = FileTrees.read(file);
+        if (content == null || content.length == 0) {
             return null;
         }
         try {
-            LogEntryProto entry = LogEntryProto.parseFrom(Files.readAllBytes(file()));
-            return entry.hasConfigurationEntry() ? entry : null;
+            LogEntryProto entry = LogEntryProto.parseFrom(content);
+            if (entry.hasConfigurationEntry()) {
+                return entry;
+            }
+            throw DamagedFile.refusal(file, "it holds no configuration");
         } catch (InvalidProtocolBufferException e) {
-            LOG.warn("{} is damaged, so only the log names the members", file(), e);
-            return null;
+            throw DamagedFile.refusal(file, e.toString());
         }
+    }
+
+    /// Checks the file. Call this before Ratis opens the group.
+    ///
+    /// @throws IOException if the file is damaged
+    public void verify() throws IOException {
+        var _ = read(file());
     }
 
     /// Returns the configuration to send with a snapshot. It is committed, but may be later than the snapshot. The follower
@@ -55,7 +65,7 @@ public record CommittedConfiguration(Path logFolder) {
         // Ratis refuses two different configurations with one index.
         LogEntryProto chosen = configurationAt(log, index);
         if (chosen == null) {
-            chosen = read();
+            chosen = read(file());
         }
         if (chosen == null && log.getStartIndex() == index + 1) {
             // A restored group has a checkpoint before it has committed the entry that names its
@@ -78,14 +88,9 @@ public record CommittedConfiguration(Path logFolder) {
                         .orElse(null);
     }
 
-    /// Makes a configuration durable. Ratis has written an applied one already, but it only logs a failure, and does not
-    /// fsync the folder.
+    /// Makes a configuration durable. A failure leaves the former one.
     void store(LogEntryProto entry) throws IOException {
-        if (entry.equals(read())) {
-            FileTrees.sync(logFolder);
-        } else {
-            FileTrees.replace(file(), entry.toByteArray(), logFolder.resolve("raft-meta.conf.tmp"));
-        }
+        FileTrees.replace(file(), entry.toByteArray(), logFolder.resolve("raft-meta.conf.tmp"));
     }
 
     /// Takes the configuration out of a received snapshot, if there is one. After a crash, call this before Ratis opens
@@ -95,12 +100,13 @@ public record CommittedConfiguration(Path logFolder) {
     public void takeReceived(Path dataDirectory) throws IOException {
         Path received =
                 new CheckpointStorage(dataDirectory).getSnapshotDir().toPath().resolve(RECEIVED);
-        if (Files.notExists(received)) {
+        LogEntryProto entry = read(received);
+        if (entry == null) {
             return;
         }
-        LogEntryProto entry = LogEntryProto.parseFrom(Files.readAllBytes(received));
-        LogEntryProto stored = read();
-        if (Files.exists(logFolder) && (stored == null || stored.getIndex() <= entry.getIndex())) {
+        LogEntryProto stored = read(file());
+        if (FileTrees.exists(logFolder)
+                && (stored == null || stored.getIndex() <= entry.getIndex())) {
             // The snapshot must not disappear in a power failure that its configuration survives.
             FileTrees.sync(dataDirectory);
             store(entry);

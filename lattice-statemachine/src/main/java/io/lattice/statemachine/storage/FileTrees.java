@@ -8,14 +8,17 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// File system helpers that create, replace and fsync files and folders so that they survive a
 /// power loss, and that delete directory trees. The JDK has no single call for either.
@@ -86,9 +89,35 @@ public final class FileTrees {
         sync(file.resolveSibling(""));
     }
 
+    /// Returns whether a file or folder exists. Unlike [Files#exists], this method does not
+    /// mistake a failing disk for an absent file.
+    public static boolean exists(Path path) throws IOException {
+        try {
+            var _ = Files.readAttributes(path, BasicFileAttributes.class);
+            return true;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    /// Returns the content of a small file, or null if it does not exist.
+    ///
+    /// @throws IOException if the file cannot be read; the message names it
+    public static byte @Nullable [] read(Path file) throws IOException {
+        if (!exists(file)) {
+            return null;
+        }
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            throw new IOException(file + " can't be read: " + e, e);
+        }
+    }
+
     /// Returns the entries of a folder; none if it doesn't exist.
     public static List<Path> list(Path folder) throws IOException {
-        if (!Files.isDirectory(folder)) {
+        if (!exists(folder)
+                || !Files.readAttributes(folder, BasicFileAttributes.class).isDirectory()) {
             return List.of();
         }
         try (Stream<Path> entries = Files.list(folder)) {
@@ -98,7 +127,7 @@ public final class FileTrees {
 
     /// Deletes `root` and what is below it; nothing to do if it doesn't exist.
     public static void delete(Path root) throws IOException {
-        if (!Files.exists(root)) {
+        if (!exists(root)) {
             return;
         }
         List<Path> deepestFirst;
