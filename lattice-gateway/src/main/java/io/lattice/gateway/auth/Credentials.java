@@ -93,6 +93,31 @@ public final class Credentials implements Caller {
                         .in(context);
     }
 
+    /// Returns the user that the current call keeps, or null if it is not [#lasting] or no token has
+    /// been validated for it.
+    public static @Nullable String keptUser() {
+        Credentials current = KEY.get();
+        return current == null ? null : current.user;
+    }
+
+    /// Lets the current call, which is [#lasting], keep the [#keptUser] of its earlier attempt.
+    public static void keepUser(String name) {
+        Credentials current = KEY.get();
+        if (current != null && current.lasting) {
+            current.user = name;
+            current.note.user(name);
+        }
+    }
+
+    /// Returns a context for a step that the node takes on its own account during a call.
+    public static Context asRoot(Context context) {
+        Credentials given = KEY.get(context);
+        return given == null
+                ? context
+                : new Credentials(given.tokens, given.tenant, null, AuthState.ROOT, _ -> {}, false)
+                        .in(context);
+    }
+
     static @Nullable String token(Metadata headers) {
         Iterable<String> given = headers.getAll(TOKEN);
         if (given == null) {

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
 import io.lattice.gateway.rpc.ErrorMapper;
@@ -19,6 +20,7 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Refusal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -50,6 +52,15 @@ final class BlockingTenantClient {
     /// @param rangeEnd the end of the range, or empty to watch only the key
     KeyEvents watch(ByteString key, ByteString rangeEnd, long revision) {
         return new KeyEvents(group, Tenant.current().keyspace(), key, rangeEnd, revision);
+    }
+
+    /// Refuses a caller that is not authenticated, if the tenant has authentication enabled.
+    void requireUser() {
+        AuthState auth = group.auth(Tenant.current().keyspace());
+        Refusal refusal = Credentials.current().permissions(auth).user();
+        if (refusal != null) {
+            throw ErrorMapper.status(refusal).asRuntimeException();
+        }
     }
 
     ParkedCalls parked() {

@@ -2,7 +2,6 @@ package io.lattice.gateway.lock;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
@@ -51,6 +50,15 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             BlockingTenantClient calls, WaitingCalls.Place waiter, CampaignRequest request)
             throws InterruptedException {
         WaitQueue line = WaitQueue.of(request.getName());
+        QueueTicket.Entry earlier = QueueTicket.earlier();
+        if (earlier != null) {
+            LeaderKey place = place(request, earlier);
+            QueuedKey queued = queued(calls, place, earlier);
+            if (queued.resume(calls)) {
+                return awaitElection(calls, waiter, queued, place, calls.header(place.getRev()));
+            }
+        }
+        calls.requireUser();
         line.admit(calls, waiter, request.getLease());
         long lease =
                 request.getLease() == 0
@@ -64,41 +72,49 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                                 .addSuccess(WaitQueue.put(key, request.getValue(), lease))
                                 .addFailure(WaitQueue.get(key))
                                 .build());
-        LeaderKey.Builder place =
-                LeaderKey.newBuilder()
-                        .setName(request.getName())
-                        .setKey(key)
-                        .setLease(lease)
-                        .setRev(joined.getHeader().getRevision());
-        if (!joined.getSucceeded()) {
-            KeyValue known = joined.getResponses(0).getResponseRange().getKvs(0);
-            place.setRev(known.getCreateRevision());
-            if (!known.getValue().equals(request.getValue())) {
-                proclaimOrResign(calls, place.build(), request.getValue());
-            }
+        KeyValue known =
+                joined.getSucceeded() ? null : joined.getResponses(0).getResponseRange().getKvs(0);
+        QueueTicket.Entry entry =
+                QueueTicket.entry(
+                        lease,
+                        known == null
+                                ? joined.getHeader().getRevision()
+                                : known.getCreateRevision());
+        LeaderKey place = place(request, entry);
+        QueuedKey queued = queued(calls, place, entry);
+        if (known != null && !known.getValue().equals(request.getValue())) {
+            var _ = queued.removedOnFailure(() -> proclaim(calls, place, request.getValue()));
         }
-        try {
-            calls.parked().park(() -> line.awaitTurn(calls, waiter, place.getRev() - 1));
-        } catch (InterruptedException e) {
-            WaitingCalls.cleanUp(() -> resign(calls, place.build()));
-            throw e;
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-                WaitingCalls.cleanUp(() -> resign(calls, place.build()));
-            }
-            throw e;
-        }
-        return CampaignResponse.newBuilder().setHeader(joined.getHeader()).setLeader(place).build();
+        return awaitElection(calls, waiter, queued, place, joined.getHeader());
     }
 
-    private static void proclaimOrResign(
-            BlockingTenantClient calls, LeaderKey place, ByteString value) {
-        try {
-            var _ = proclaim(calls, place, value);
-        } catch (StatusRuntimeException e) {
-            WaitingCalls.cleanUp(() -> resign(calls, place));
-            throw e;
-        }
+    private static LeaderKey place(CampaignRequest request, QueueTicket.Entry entry) {
+        return LeaderKey.newBuilder()
+                .setName(request.getName())
+                .setKey(WaitQueue.of(request.getName()).key(entry.lease()))
+                .setLease(entry.lease())
+                .setRev(entry.revision())
+                .build();
+    }
+
+    private static QueuedKey queued(
+            BlockingTenantClient calls, LeaderKey place, QueueTicket.Entry entry) {
+        return new QueuedKey(place.getKey(), entry, () -> resign(calls, place));
+    }
+
+    private static CampaignResponse awaitElection(
+            BlockingTenantClient calls,
+            WaitingCalls.Place waiter,
+            QueuedKey queued,
+            LeaderKey place,
+            ResponseHeader joined)
+            throws InterruptedException {
+        WaitQueue line = WaitQueue.of(place.getName());
+        QueueTicket.issue(queued.entry());
+        return queued.removedOnFailure(() -> {
+            calls.parked().park(() -> line.awaitTurn(calls, waiter, place.getRev() - 1));
+            return CampaignResponse.newBuilder().setHeader(joined).setLeader(place).build();
+        });
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.lattice.gateway.lock;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
@@ -39,6 +38,14 @@ public final class LockService extends LockGrpc.LockImplBase {
             BlockingTenantClient calls, WaitingCalls.Place place, LockRequest request)
             throws InterruptedException {
         WaitQueue line = WaitQueue.of(request.getName());
+        QueueTicket.Entry earlier = QueueTicket.earlier();
+        if (earlier != null) {
+            QueuedKey queued = queued(calls, line, earlier);
+            if (queued.resume(calls)) {
+                return awaitLock(calls, place, line, queued);
+            }
+        }
+        calls.requireUser();
         line.admit(calls, place, request.getLease());
         long lease = request.getLease() == 0 ? calls.grant(SESSION_SECONDS) : request.getLease();
         ByteString key = line.key(lease);
@@ -55,23 +62,33 @@ public final class LockService extends LockGrpc.LockImplBase {
                 joined.getSucceeded()
                         ? joined.getHeader().getRevision()
                         : joined.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
-        LockResponse.Builder response = LockResponse.newBuilder().setKey(key);
         List<KeyValue> holder = joined.getResponses(1).getResponseRange().getKvsList();
         if (holder.isEmpty() || holder.getFirst().getCreateRevision() == since) {
-            return response.setHeader(joined.getHeader()).build();
+            return LockResponse.newBuilder().setKey(key).setHeader(joined.getHeader()).build();
         }
-        RangeResponse own;
-        try {
-            calls.parked().park(() -> line.awaitTurn(calls, place, since - 1));
-            own = calls.range(RangeRequest.newBuilder().setKey(key).build());
-        } catch (InterruptedException | StatusRuntimeException e) {
-            WaitingCalls.cleanUp(() -> calls.delete(key));
-            throw e;
-        }
+        return awaitLock(calls, place, line, queued(calls, line, QueueTicket.entry(lease, since)));
+    }
+
+    private static QueuedKey queued(
+            BlockingTenantClient calls, WaitQueue line, QueueTicket.Entry entry) {
+        ByteString key = line.key(entry.lease());
+        return new QueuedKey(key, entry, () -> calls.delete(key));
+    }
+
+    private static LockResponse awaitLock(
+            BlockingTenantClient calls, WaitingCalls.Place place, WaitQueue line, QueuedKey queued)
+            throws InterruptedException {
+        QueueTicket.issue(queued.entry());
+        long lastBefore = queued.entry().revision() - 1;
+        RangeResponse own =
+                queued.removedOnFailure(() -> {
+                    calls.parked().park(() -> line.awaitTurn(calls, place, lastBefore));
+                    return calls.range(RangeRequest.newBuilder().setKey(queued.key()).build());
+                });
         if (own.getKvsCount() == 0) {
             throw Status.UNKNOWN.withDescription("mutex: session is expired").asRuntimeException();
         }
-        return response.setHeader(own.getHeader()).build();
+        return LockResponse.newBuilder().setKey(queued.key()).setHeader(own.getHeader()).build();
     }
 
     @Override

@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.Set;
 
 /// The lock and election calls that only wait for changes of keys. Another member can continue them,
-/// because a repeated call finds its key and keeps its place in the queue. Thread-safe.
+/// because each has a [QueueTicket]. Thread-safe.
 final class ParkedCalls {
     /// Guarded by this.
     private final Set<Thread> parked = new HashSet<>();

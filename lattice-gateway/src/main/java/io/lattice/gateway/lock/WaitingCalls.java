@@ -163,30 +163,6 @@ public final class WaitingCalls {
         }
     }
 
-    /// Cleans up after a failed call. A pending interrupt does not abort the cleanup. As in etcd, a
-    /// failure of the cleanup is not reported to the client, because the lease's expiry removes
-    /// what is left.
-    static void cleanUp(Cleaning cleaning) {
-        boolean interrupted = Thread.interrupted();
-        try {
-            cleaning.run();
-        } catch (InterruptedException e) {
-            interrupted = true;
-            LOG.debug("cleaning up after a call was cut short", e);
-        } catch (StatusRuntimeException e) {
-            LOG.debug("cleaning up after a call failed", e);
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
-    /// A cleanup action that runs when a call fails.
-    interface Cleaning {
-        void run() throws InterruptedException;
-    }
-
     /// Lets another member continue the calls that wait.
     public void handOver() {
         calls.parked().handOver();

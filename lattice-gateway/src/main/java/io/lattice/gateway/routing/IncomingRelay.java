@@ -16,6 +16,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.json.CallHeaders;
+import io.lattice.gateway.lock.QueueTicket;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
@@ -44,6 +45,7 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
     private final Supplier<String> leader;
     private final Attributes attributes;
+    private final QueueTicket ticket = new QueueTicket();
     private Listener<Q> service = new Listener<>() {};
 
     // Guarded by this.
@@ -84,7 +86,8 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
                 .forEach((name, value) ->
                         headers.put(
                                 Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
-        AuditLog.noting(context, call::noteUser)
+        call.ticket.update(client.getMetadataMap().get(QueueTicket.RELAYED.name()));
+        AuditLog.noting(call.ticket.in(context), call::noteUser)
                 .run(() -> call.service = method.getServerCallHandler().startCall(call, headers));
         return call;
     }
@@ -187,6 +190,10 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
             sendPart();
             closed = true;
             trailers.put(RelayService.LEADER, leader.get());
+            String queued = ticket.encode();
+            if (queued != null && TenantFence.hasRefused(status)) {
+                trailers.put(QueueTicket.RELAYED, queued);
+            }
             wire.close(status, trailers);
         }
     }

@@ -12,6 +12,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.json.CallHeaders;
+import io.lattice.gateway.lock.QueueTicket;
 import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.ReadOrder;
 import io.lattice.gateway.rpc.ResponseMemory;
@@ -61,6 +62,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
     private final Tenant tenant;
     private final Admitted admitted = Admitted.current();
     private final @Nullable TokenHolder vouched = TokenWitness.VOUCHED.get();
+    private final @Nullable QueueTicket ticket = QueueTicket.current();
     private final ServerCall<Q, A> call;
     private final Metadata headers;
     private final MemberChoice members;
@@ -144,6 +146,10 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
         }
         if (vouched != null) {
             client.setTokenHolder(vouched);
+        }
+        String queued = ticket == null ? null : ticket.encode();
+        if (queued != null) {
+            client.putMetadata(QueueTicket.RELAYED.name(), queued);
         }
         admitted.addTo(client);
         return client;
@@ -294,6 +300,10 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
             closed = true;
             String leader = trailers.get(RelayService.LEADER);
             trailers.discardAll(RelayService.LEADER);
+            if (ticket != null) {
+                ticket.update(trailers.get(QueueTicket.RELAYED));
+                trailers.discardAll(QueueTicket.RELAYED);
+            }
             if (leader == null || status.getCode() == Status.Code.UNAVAILABLE) {
                 members.avoid(member);
             } else {

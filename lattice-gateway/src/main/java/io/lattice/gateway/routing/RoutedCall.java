@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.lock.QueueTicket;
 import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
@@ -38,7 +39,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     private final TenantRouter router;
     private final ServerCall<Q, A> call;
     private final Metadata headers;
-    private final Context context = Context.current();
+    private final Context context;
     private final ScheduledExecutorService loop;
     private final boolean singleRequest;
 
@@ -64,6 +65,10 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         this.call = call;
         this.headers = headers;
         this.singleRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
+        this.context =
+                TenantFence.isWaiting(call.getMethodDescriptor())
+                        ? new QueueTicket().in(Context.current())
+                        : Context.current();
         this.loop = CallLoop.current();
         this.control = StreamControl.of(call).orElse(null);
     }
@@ -75,12 +80,17 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         }
         RoutedCall<Q, A> routed = new RoutedCall<>(router, call, headers);
         Tenant tenant = Tenant.current();
-        routed.service =
-                router.start(
-                        tenant,
-                        routed.new Attempt(tenant, call.getAttributes()),
-                        headers,
-                        routed.loop);
+        Context outer = routed.context.attach();
+        try {
+            routed.service =
+                    router.start(
+                            tenant,
+                            routed.new Attempt(tenant, call.getAttributes()),
+                            headers,
+                            routed.loop);
+        } finally {
+            routed.context.detach(outer);
+        }
         return routed;
     }
 

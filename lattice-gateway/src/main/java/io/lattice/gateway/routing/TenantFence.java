@@ -126,6 +126,11 @@ public final class TenantFence implements ServerInterceptor {
         return LASTING.contains(method.getFullMethodName());
     }
 
+    /// Returns whether a call waits in the queue of a lock or an election.
+    static boolean isWaiting(MethodDescriptor<?, ?> method) {
+        return method.getType() == MethodDescriptor.MethodType.UNARY && isLasting(method);
+    }
+
     /// Ends the idle streams and waiting calls whose tenants have left.
     public void endMoved() {
         streams.endDenied();

@@ -103,6 +103,30 @@ class CredentialsTest {
         assertThatThrownBy(() -> caller.in(USERS)).hasMessage("etcdserver: invalid auth token");
     }
 
+    @Test
+    void onlyACallThatWaitsKeepsTheUserOfItsEarlierAttempt() throws Exception {
+        SignedTokens tokens =
+                new SignedTokens(
+                        TokenKeys.load(
+                                SignMethod.HS256,
+                                Files.writeString(directory.resolve("secret"), "a secret\n"),
+                                null),
+                        Duration.ofMinutes(5),
+                        "default",
+                        InstantSource.system());
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "invalid");
+        Context call = new Credentials(tokens, TestTenants.of(1), headers, null).in(Context.ROOT);
+        Context waiting = Credentials.lasting(call);
+
+        call.run(() -> Credentials.keepUser("ann"));
+        waiting.run(() -> Credentials.keepUser("ann"));
+
+        assertThat(userOf(Credentials.asRoot(waiting))).isEqualTo("root");
+        assertThat(userOf(waiting)).isEqualTo("ann");
+        assertThatThrownBy(() -> userOf(call)).hasMessage("etcdserver: invalid auth token");
+    }
+
     /// A grant of a lease takes it, a put doesn't.
     @Test
     void aSignedTokenFromBeforeAChangeOfUsersStaysOneInACallThatWaits() throws Exception {

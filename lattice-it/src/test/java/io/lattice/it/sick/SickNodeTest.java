@@ -57,7 +57,7 @@ class SickNodeTest {
     private static final long WAITER = 2;
 
     /// A busy test machine makes no healthy node sick within this patience.
-    private static final String PATIENT =
+    static final String PATIENT =
             "[raft]\nelection_timeout_min_ms = 1500\nelection_timeout_max_ms = 2500\n";
 
     private TestCluster cluster;
