@@ -1,5 +1,6 @@
 package io.lattice.gateway.routing;
 
+import com.google.protobuf.WireFormat;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -7,15 +8,19 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ReadOrder;
 import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.peer.TokenHolder;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.Proposer;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -32,6 +37,9 @@ public final class Diversion {
                     "etcdserverpb.Maintenance/Hash",
                     "etcdserverpb.Maintenance/Defragment",
                     "etcdserverpb.Maintenance/MoveLeader");
+
+    /// The first byte of a message that starts with its field 1, which is a message.
+    private static final int HEADER_TAG = (1 << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     private final GroupHandle raft;
     private final ReadOrder order;
@@ -78,14 +86,16 @@ public final class Diversion {
             headers.discardAll(ReadOrder.DIVERTED);
             headers.put(ReadOrder.DIVERTED, "true");
             MethodDescriptor<Q, A> method = call.getMethodDescriptor();
-            boolean unary = method.getType() == MethodDescriptor.MethodType.UNARY;
+            boolean lastingStream = TenantFence.isLasting(method) && !TenantFence.isWaiting(method);
+            int keyspace = Tenant.current().keyspace();
             ServerCall<Q, A> noting =
                     new SimpleForwardingServerCall<>(call) {
                         @Override
                         public void sendMessage(A response) {
-                            // A stream outlasts the sickness, and must not slow the reads down
-                            // forever.
-                            if (unary || target() != null) {
+                            long revision = lastingStream ? revisionOf(method, response) : 0;
+                            if (revision > 0) {
+                                order.noteRelayed(keyspace, revision);
+                            } else {
                                 order.noteRelayed();
                             }
                             super.sendMessage(response);
@@ -93,7 +103,7 @@ public final class Diversion {
                     };
             // A lock call is never ended early. Its cleanup could delete the key of its repetition.
             ServerCallHandler<Q, A> next =
-                    !unary && TenantFence.isLasting(method)
+                    lastingStream
                             ? (stream, metadata) -> relayed.guard(stream, metadata, relay, lost)
                             : relay;
             TokenHolder holder = tokens.holder(headers);
@@ -105,6 +115,18 @@ public final class Diversion {
                             headers,
                             next);
         };
+    }
+
+    /// Returns the revision in the header of a lasting stream's response, or 0 if it has none. The
+    /// header is the first field of all such responses, and the rest is not read.
+    private static <A> long revisionOf(MethodDescriptor<?, A> method, A response) {
+        try (InputStream encoded = method.streamResponse(response)) {
+            return encoded.read() == HEADER_TAG
+                    ? ResponseHeader.parseDelimitedFrom(encoded).getRevision()
+                    : 0;
+        } catch (IOException e) {
+            throw new IllegalStateException("a node has relayed a malformed response", e);
+        }
     }
 
     /// Acts on the member's latest health. Never blocks.

@@ -7,6 +7,7 @@ import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.ProposalFailure;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,11 +31,16 @@ public final class LinearizableGate {
     /// Creates the gate for one Raft group.
     ///
     /// @param timeout how long a read may wait for consensus
-    public LinearizableGate(ManifestSource manifests, ReadIndex readIndex, Duration timeout) {
+    /// @param revisions returns the revision of a keyspace that a read on this node would see
+    public LinearizableGate(
+            ManifestSource manifests,
+            ReadIndex readIndex,
+            Duration timeout,
+            IntToLongFunction revisions) {
         this.manifests = manifests;
         this.readIndex = readIndex;
         this.timeout = timeout;
-        this.order = new ReadOrder(readIndex, timeout);
+        this.order = new ReadOrder(readIndex, timeout, revisions);
     }
 
     public ReadOrder order() {

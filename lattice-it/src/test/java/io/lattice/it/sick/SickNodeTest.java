@@ -100,14 +100,28 @@ class SickNodeTest {
         int leader = cluster.awaitLeader();
         int sick = (leader + 1) % 3;
 
-        assertClientsOutlast(sick, leader, () -> network.cut(sick, leader));
+        var moved = assertClientsOutlast(sick, leader, () -> network.cut(sick, leader));
+
+        network.heal();
+        awaitServingItself(sick);
+        network.cut(sick, leader);
+        long shown = put(leader, "own");
+        assertThat(moved.next().getEvents(0).getKv().getModRevision()).isEqualTo(shown);
+        assertThat(get(sick, "own").getKvs(0).getModRevision())
+                .as("a read after an event of the watch that has stayed with the other member")
+                .isEqualTo(shown);
 
         long relayed = get(sick, "own").getHeader().getRevision();
         assertThat(hashKv(sick, 0).getHeader().getRevision()).isLessThan(relayed);
         assertThatThrownBy(() -> hashKv(sick, relayed)).hasMessageContaining("DEADLINE_EXCEEDED");
 
+        long recoveries = recoveries(sick);
         network.cutFromPeers(sick);
-        awaitLog(sick, "no longer counts as sick");
+        Await.until(
+                "the node counts as down",
+                LIMIT,
+                () -> recoveries(sick) > recoveries,
+                cluster::logTails);
         assertThatThrownBy(() -> cluster.client(sick).kv(2).range(serializable("own")))
                 .hasMessageContaining("DEADLINE_EXCEEDED");
 
@@ -152,7 +166,9 @@ class SickNodeTest {
         awaitLog(cluster.awaitLeader(), "standing for election, because the port of the leader");
     }
 
-    private void assertClientsOutlast(int sick, int healthy, Runnable fault) throws Exception {
+    /// Returns a watch of the key `own` that has moved.
+    private OpenStream<WatchRequest, WatchResponse> assertClientsOutlast(
+            int sick, int healthy, Runnable fault) throws Exception {
         Channel channel = cluster.client(sick).channel();
         LockGrpc.LockBlockingStub locks =
                 LockGrpc.newBlockingStub(channel).withDeadlineAfter(LIMIT);
@@ -204,6 +220,7 @@ class SickNodeTest {
         locks.unlock(UnlockRequest.newBuilder().setKey(held).build());
         assertThat(waiting.get(1, TimeUnit.MINUTES).getKey()).isEqualTo(place.getKey());
         assertThat(get(sick, "lock/2").getKvsList()).containsExactly(place);
+        return halfClosed;
     }
 
     private void awaitServingItself(int node) {
@@ -214,6 +231,14 @@ class SickNodeTest {
                 () -> get(node, "own").getHeader().getMemberId() == id,
                 cluster::logTails);
         assertThat(get(node, "own").getCount()).isOne();
+    }
+
+    private long recoveries(int node) {
+        return cluster.process(node)
+                .logText()
+                .lines()
+                .filter(line -> line.contains("no longer counts as sick"))
+                .count();
     }
 
     private void awaitLog(int node, String text) {

@@ -85,7 +85,12 @@ final class GroupApi {
         this.raft = raft;
         this.headers = headers;
         this.agreed = Placement.isAgreed(node.config(), name);
-        this.gate = new LinearizableGate(node.manifests(), raft.readIndex(), limits.timeout());
+        this.gate =
+                new LinearizableGate(
+                        node.manifests(),
+                        raft.readIndex(),
+                        limits.timeout(),
+                        keyspace -> raft.keyspace(keyspace).revision());
         this.corruptMember = new CorruptMember(raft, headers);
         this.requireLeader = new RequireLeader(() -> raft.view().leader() != null);
         this.arriving = new ArrivingTenants(raft);
