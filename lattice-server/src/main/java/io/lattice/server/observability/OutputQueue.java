@@ -3,7 +3,6 @@ package io.lattice.server.observability;
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -115,8 +114,8 @@ public final class OutputQueue {
     /// An interrupt does not end the wait.
     public static void flushAll() {
         long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
-        List<CountDownLatch> batches = OPEN.stream().map(OutputQueue::lastBatchWritten).toList();
-        for (CountDownLatch written : batches) {
+        for (OutputQueue queue : OPEN) {
+            CountDownLatch written = queue.lastBatchWritten();
             var _ =
                     Uninterruptibles.awaitUninterruptibly(
                             written, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
