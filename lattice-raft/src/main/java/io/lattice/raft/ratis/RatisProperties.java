@@ -46,6 +46,9 @@ public final class RatisProperties {
         // Replies are empty, and nothing is ever sent again under the same id: the cache only costs
         // heap.
         RaftServerConfigKeys.RetryCache.setExpiryTime(p, seconds(2));
+        // By default Ratis closes its server after the process was paused for a minute. Such a node
+        // is only behind, and catches up like any other.
+        RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
         // Reads use Lattice's own read index.
         RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.DEFAULT);
         RaftServerConfigKeys.Read.setLeaderLeaseEnabled(p, false);
