@@ -13,6 +13,7 @@ import io.lattice.proto.etcdserverpb.LeaseStatus;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,15 +26,19 @@ import org.jspecify.annotations.Nullable;
 /// Mirrors the source cluster's leases in the target cluster during a migration. Each lease is
 /// granted under the same id, and is renewed for as long as it exists in the source. After
 /// switching clusters, clients can therefore keep their leases alive under the ids that they
-/// already have.
+/// already have. A copy that gets a shorter TTL than its original causes a warning.
 final class LeaseCopies implements AutoCloseable {
     private static final long POLL_MS = 500;
 
     /// The maximum number of renewals in flight.
     private static final int AT_ONCE = 100;
 
+    /// The number of shortened leases that are named one by one.
+    private static final int NAMED_MAX = 10;
+
     private final EtcdClient from;
     private final EtcdClient to;
+    private final PrintWriter out;
 
     /// The next renewal time of each lease, in terms of `System.nanoTime`.
     private final Map<Long, Long> dueNanos = new ConcurrentHashMap<>();
@@ -45,10 +50,14 @@ final class LeaseCopies implements AutoCloseable {
     /// cluster, and its keys were deleted there.
     private final Set<Long> heldOnce = new HashSet<>();
 
+    private long shortened;
+    private long shortenedReported;
+
     private volatile boolean lost;
     private volatile @Nullable IOException failure;
 
-    LeaseCopies(EtcdClient from, EtcdClient to) {
+    LeaseCopies(EtcdClient from, EtcdClient to, PrintWriter out) {
+        this.out = out;
         this.from = from;
         this.to = to;
         renewer.start();
@@ -61,33 +70,54 @@ final class LeaseCopies implements AutoCloseable {
         if (dueNanos.containsKey(id)) {
             return true;
         }
-        LeaseTimeToLiveResponse lease =
-                from.lease(leases ->
-                        leases.leaseTimeToLive(
-                                LeaseTimeToLiveRequest.newBuilder().setID(id).build()));
+        LeaseTimeToLiveResponse lease = describe(from, id);
         if (lease.getTTL() <= 0) {
             return false;
         }
         long ttl = lease.getGrantedTTL();
-        try {
-            to.lease(leases ->
-                    leases.leaseGrant(
-                            LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
-            lost |= heldOnce.contains(id);
-        } catch (EtcdException e) {
-            if (!e.hasCode(Status.Code.FAILED_PRECONDITION)) {
-                throw e;
-            }
-            // The lease already exists in the target cluster.
+        long copiedTtl = grant(id, ttl);
+        if (heldOnce.add(id) && copiedTtl < ttl) {
+            noteShortened(id, ttl, copiedTtl);
         }
-        heldOnce.add(id);
         // Renew immediately, because the response reports the lease's TTL in the target.
         dueNanos.put(id, System.nanoTime());
         return true;
     }
 
+    /// Grants a lease in the target cluster unless it exists there, and returns its TTL there.
+    private long grant(long id, long ttl) throws IOException, InterruptedException {
+        LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
+        try {
+            long granted = to.lease(leases -> leases.leaseGrant(request)).getTTL();
+            lost |= heldOnce.contains(id);
+            return granted;
+        } catch (EtcdException e) {
+            if (!e.hasCode(Status.Code.FAILED_PRECONDITION)) {
+                throw e;
+            }
+            long granted = describe(to, id).getGrantedTTL();
+            // If it has just ended, its renewal notices that and it is granted again.
+            return granted > 0 ? granted : ttl;
+        }
+    }
+
+    private static LeaseTimeToLiveResponse describe(EtcdClient cluster, long id)
+            throws IOException, InterruptedException {
+        LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+        return cluster.lease(leases -> leases.leaseTimeToLive(request));
+    }
+
+    private void noteShortened(long id, long ttl, long copiedTtl) {
+        shortened++;
+        if (shortened <= NAMED_MAX) {
+            out.printf(
+                    "warning: the lease %016x has a TTL of %d s, but only of %d s in the new cluster%n",
+                    id, ttl, copiedTtl);
+        }
+    }
+
     /// Mirrors the leases that have appeared in the source, and stops renewing those that have
-    /// ended.
+    /// ended. Prints the number of shortened leases if it has grown.
     void follow() throws IOException, InterruptedException {
         Set<Long> living =
                 from
@@ -100,6 +130,12 @@ final class LeaseCopies implements AutoCloseable {
         dueNanos.keySet().retainAll(living);
         for (long id : living) {
             hold(id);
+        }
+        if (shortened > shortenedReported) {
+            shortenedReported = shortened;
+            out.printf(
+                    "warning: leases with a shorter TTL in the new cluster, whose keys may vanish early: %,d; raise its maximum (lease_ttl_max_ms), revoke them there, and run this command again%n",
+                    shortened);
         }
     }
 

@@ -56,7 +56,7 @@ public final class Migration implements AutoCloseable {
                         .sorted()
                         .collect(Collectors.joining(","));
         this.out = out;
-        this.leases = new LeaseCopies(this.from, this.to);
+        this.leases = new LeaseCopies(this.from, this.to, out);
     }
 
     /// Copies all keys and leases, and then replicates each change.

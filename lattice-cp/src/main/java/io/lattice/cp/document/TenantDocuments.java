@@ -28,8 +28,10 @@ public final class TenantDocuments {
         if (!ttl.equals(defaults.leaseTtl())) {
             document.getLeaseTtlBuilder()
                     .setMinSeconds(seconds(ttl.minimum()))
-                    .setDefaultSeconds(seconds(ttl.defaultTtl()))
-                    .setMaxSeconds(seconds(ttl.maximum()));
+                    .setDefaultSeconds(seconds(ttl.defaultTtl()));
+        }
+        if (!ttl.maximum().equals(defaults.leaseTtl().maximum())) {
+            document.getLeaseTtlBuilder().setMaxSeconds(seconds(ttl.maximum()));
         }
         CompactionPolicy compaction = tenant.service().compaction();
         if (!compaction.equals(defaults.compaction())) {

@@ -8,6 +8,10 @@ import java.time.Duration;
 /// @param defaultTtl the TTL granted when a client requests none; at least the minimum
 /// @param maximum the longest TTL granted; at least the default
 public record LeaseTtlPolicy(Duration minimum, Duration defaultTtl, Duration maximum) {
+    /// The maximum if none is configured. It cuts no lease, because etcd's API refuses longer ones.
+    @SuppressWarnings("CanonicalDuration") // etcd states this bound in seconds.
+    public static final Duration LONGEST = Duration.ofSeconds(9_000_000_000L);
+
     public LeaseTtlPolicy {
         if (minimum.isNegative() || minimum.isZero()) {
             throw new IllegalArgumentException(

@@ -8,11 +8,13 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
+import io.lattice.proto.manifest.LeaseTtl;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class CatalogDocumentsTest {
@@ -48,6 +50,21 @@ class CatalogDocumentsTest {
         assertThat(manifest.tenants()).containsOnlyKeys("kept", "changed", "created");
         assertThat(manifest).isEqualTo(empty.replacedBy(after).manifest(DEFAULTS, FIRST));
         assertThat(manifest.digest()).isNotEqualTo(before.manifest(DEFAULTS, FIRST).digest());
+    }
+
+    @Test
+    void aConfiguredTenantsDocumentHasOnlyAMaximumTtlOfItsOwn() {
+        Duration day = DEFAULTS.leaseTtl().maximum();
+
+        assertThat(storedTtl(day).hasMaxSeconds()).isFalse();
+        assertThat(storedTtl(day.dividedBy(24)).getMaxSeconds()).isEqualTo(3_600);
+    }
+
+    private static LeaseTtl storedTtl(Duration maximum) {
+        var ttl = new LeaseTtlPolicy(Duration.ofSeconds(5), Duration.ofSeconds(20), maximum);
+        var access = new Manifest.Access(Set.of(), Set.of());
+        var tenant = new Manifest.Tenant(1, "g1", 1, access, ttl, QuotaPolicy.UNLIMITED);
+        return TenantDocuments.of(tenant, DEFAULTS).getLeaseTtl();
     }
 
     @Test

@@ -79,6 +79,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final Map<KeepAliveStream, Executor> streams = new ConcurrentHashMap<>();
 
     private final SecureRandom random = new SecureRandom();
+    private final LeaseCuts cuts = new LeaseCuts(System::nanoTime);
     private final long keysBytesMax;
     private final Pools pools;
     private final WritePacer writes;
@@ -129,6 +130,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
         Tenant tenant = Tenant.current();
         long ttl = tenant.leaseTtl().grant(request.getTTL());
+        if (ttl < request.getTTL()) {
+            cuts.report(tenant.name(), request.getTTL(), ttl);
+        }
         if (isRelayed(tenant.keyspace())) {
             reply.guard(() -> relayGrant(tenant.route(), granting(request.getID(), ttl), reply));
         } else if (request.getID() != 0) {

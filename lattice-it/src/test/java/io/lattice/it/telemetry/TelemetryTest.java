@@ -103,6 +103,7 @@ class TelemetryTest {
                         "lattice_kv_compaction_floor_revision",
                         "lattice_watch_active_streams",
                         "lattice_lease_active_leases",
+                        "lattice_lease_ttl_cuts_total",
                         "lattice_routing_epoch",
                         "lattice_dirty_epoch_total",
                         "lattice_relayed_calls_total",

@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Capacity;
 import io.lattice.gateway.http.BrowserAccess;
@@ -266,10 +267,9 @@ final class ConfigKeys {
                     ValueType.millis(1_000, 365 * DAY_MS),
                     Duration.ofMinutes(1));
     static final ConfigKey<Duration> TENANTS_LEASE_TTL_MAX =
-            ConfigKey.withDefault(
+            ConfigKey.optional(
                     "tenants.lease_ttl_max_ms",
-                    ValueType.millis(1_000, 9_000_000_000_000L),
-                    Duration.ofDays(1));
+                    ValueType.millis(1_000, LeaseTtlPolicy.LONGEST.toMillis()));
     static final ConfigKey<Duration> TENANTS_WATCH_IDLE_TIMEOUT =
             ConfigKey.withDefault(
                     "tenants.watch_idle_timeout_ms",

@@ -37,7 +37,7 @@ final class TenantAssembler {
                 settings.get(ConfigKeys.TENANTS_QPS_LIMIT),
                 settings.get(ConfigKeys.TENANTS_BYTES_LIMIT),
                 settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_DEFAULT),
-                settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_MAX),
+                leaseTtlMaxForAll(),
                 settings.getOrDefault(ConfigKeys.TENANTS_WATCH_IDLE_TIMEOUT),
                 tenant(NO_TABLE),
                 tenants);
@@ -100,11 +100,14 @@ final class TenantAssembler {
         return orElse(own(tenant, own), orElse(settings.get(forAll), 0L));
     }
 
+    private Duration leaseTtlMaxForAll() {
+        return orElse(settings.get(ConfigKeys.TENANTS_LEASE_TTL_MAX), LeaseTtlPolicy.LONGEST);
+    }
+
     private LeaseTtlPolicy leaseTtl(String tenant) {
         Duration defaultForAll = settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_DEFAULT);
-        Duration maxForAll = settings.getOrDefault(ConfigKeys.TENANTS_LEASE_TTL_MAX);
         Duration defaultTtl = orElse(own(tenant, TenantKeys.LEASE_TTL_DEFAULT), defaultForAll);
-        Duration max = orElse(own(tenant, TenantKeys.LEASE_TTL_MAX), maxForAll);
+        Duration max = orElse(own(tenant, TenantKeys.LEASE_TTL_MAX), leaseTtlMaxForAll());
         @Nullable Duration ownMin = own(tenant, TenantKeys.LEASE_TTL_MIN);
         Duration min = ownMin != null ? ownMin : shorter(defaultTtl, LEASE_TTL_MIN);
         if (min.compareTo(defaultTtl) <= 0 && defaultTtl.compareTo(max) <= 0) {

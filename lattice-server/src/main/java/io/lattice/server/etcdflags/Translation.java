@@ -4,7 +4,6 @@ import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LogOutputs;
 import io.lattice.statemachine.backup.EtcdDirectory;
-import io.lattice.statemachine.txn.RequestChecks;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -150,10 +149,6 @@ final class Translation {
         // In etcd a lease lasts at least one and a half election timeouts.
         long leaseMs = Math.ceilDiv(3 * election, 2_000) * 1_000;
         settings.set("tenants.lease_ttl_default_ms", leaseMs, "election-timeout");
-        settings.set(
-                "tenants.lease_ttl_max_ms",
-                RequestChecks.LEASE_TTL_SECONDS_MAX * 1_000,
-                "election-timeout");
         if (options.isUnusual("election-timeout")) {
             settings.setClamped("raft.election_timeout_min_ms", "election-timeout");
             long shortest = ConfigLoader.clamp("raft.election_timeout_min_ms", election);

@@ -5,6 +5,7 @@ import io.lattice.proto.peer.Sickness;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.observability.NodeSnapshot.Consensus;
 import io.lattice.server.observability.NodeSnapshot.Tenant;
+import io.lattice.statemachine.metrics.Count;
 import io.prometheus.client.Collector;
 import io.prometheus.client.Collector.MetricFamilySamples;
 import java.lang.reflect.Type;
@@ -274,6 +275,10 @@ final class NodeCollector extends Collector {
                 "Watch streams that are open.",
                 snapshot.watchStreams());
         families.gauge("lattice_lease_active_leases", "Leases that exist.", snapshot.leases());
+        families.counter(
+                "lattice_lease_ttl_cuts_total",
+                "Requests for a lease whose TTL was cut to the tenant's maximum.",
+                Count.LEASES_CUT.sum());
         families.gauge(
                 "lattice_store_bytes",
                 "Bytes that the store takes, on disk and in memtables.",

@@ -17,7 +17,7 @@ public final class PlainConfig {
     }
 
     /// @param more further sections
-    static LatticeConfig of(
+    public static LatticeConfig of(
             Path directory, String nodeId, int raftPort, int clientPort, String more)
             throws ConfigException {
         String toml =

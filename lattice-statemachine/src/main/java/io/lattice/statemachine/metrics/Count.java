@@ -12,6 +12,8 @@ public enum Count {
     /// Leases that ended, whether a client revoked them or they expired.
     LEASES_REVOKED,
     LEASES_EXPIRED,
+    /// Requests for a lease whose TTL this node cut to the tenant's maximum.
+    LEASES_CUT,
     /// Superseded records and tombstones that compactions deleted.
     RECORDS_COMPACTED,
     /// Events sent to watchers. An event counts once for each watcher.
