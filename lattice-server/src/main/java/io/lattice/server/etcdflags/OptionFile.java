@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -47,6 +48,13 @@ final class OptionFile {
             Pattern.compile(
                     "[+-]?(?:[0-9]{1,30}(?:\\.[0-9]{0,30})?|\\.[0-9]{1,30})(?:[eE][+-]?[0-9]{1,2})?");
 
+    /// Any of Unicode's spaces except the plain one, such as the no-break space.
+    private static final String ODD_SPACE = "[\\p{Zs}&&[^ ]]";
+
+    /// A line up to such a space, if that precedes the line's value and comment.
+    private static final Pattern ODD_SPACE_IN_SYNTAX =
+            Pattern.compile("(?m)^[^#:\\r\\n]*?:?" + ODD_SPACE);
+
     private final Path path;
     private final GivenOptions options;
     private final List<String> notices = new ArrayList<>();
@@ -75,14 +83,52 @@ final class OptionFile {
                             .formatted(path, e));
         }
         try {
+            Node document = documentWithTabs(text);
+            if (document instanceof ScalarNode) {
+                refuseOddSpace(text);
+            }
+            return document;
+        } catch (YAMLException e) {
+            refuseOddSpace(text);
+            throw OptionException.of(
+                    "%s: found what is no YAML: %s".formatted(path, e.getMessage()));
+        }
+    }
+
+    /// Names a character that looks like a space, if the file would be a mapping with plain spaces
+    /// instead. The parser takes such a character for a letter, and fails only in a later line.
+    private void refuseOddSpace(String text) throws OptionException {
+        Matcher first = ODD_SPACE_IN_SYNTAX.matcher(text);
+        if (first.find() && isMapping(text.replaceAll(ODD_SPACE, " "))) {
+            int space = text.charAt(first.end() - 1);
+            throw OptionException.of(
+                    "%s:%d: found the character U+%04X (%s) in column %d; allowed a plain space"
+                            .formatted(
+                                    path,
+                                    text.substring(0, first.end()).lines().count(),
+                                    space,
+                                    Character.getName(space).toLowerCase(Locale.ROOT),
+                                    first.end() - first.start()));
+        }
+    }
+
+    private static boolean isMapping(String text) {
+        try {
+            return documentWithTabs(text) instanceof MappingNode;
+        } catch (YAMLException _) {
+            return false;
+        }
+    }
+
+    private static @Nullable Node documentWithTabs(String text) {
+        try {
             return firstDocument(text);
         } catch (YAMLException e) {
             try {
                 // etcd's parser takes a tab for a blank between tokens, and SnakeYAML does not.
                 return firstDocument(text.replace('\t', ' '));
             } catch (YAMLException _) {
-                throw OptionException.of(
-                        "%s: found what is no YAML: %s".formatted(path, e.getMessage()));
+                throw e;
             }
         }
     }

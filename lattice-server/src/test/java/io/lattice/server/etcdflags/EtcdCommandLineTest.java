@@ -423,6 +423,19 @@ class EtcdCommandLineTest {
                 .hasMessageContaining("etcd.yml");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"name:_m1|max-txn-ops: 9", "name:_m1", "name:_m1|max-txn-ops:_9"})
+    void aNoBreakSpaceInTheFileIsNamedWithItsPlace(String lines) throws IOException {
+        String text = "# A_comment|" + lines;
+        Files.writeString(
+                directory.resolve("etcd.yml"), text.replace('_', '\u00a0').replace('|', '\n'));
+
+        assertThatThrownBy(() -> start("--config-file=etcd.yml"))
+                .isInstanceOf(OptionException.class)
+                .hasMessageEndingWith(
+                        "etcd.yml:2: found the character U+00A0 (no-break space) in column 6; allowed a plain space");
+    }
+
     /// What Go's package `flag` says, on which scripts may rely.
     @ParameterizedTest
     @CsvSource(
