@@ -21,6 +21,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -347,10 +348,15 @@ final class Http2Request implements HttpStream {
     }
 
     @Override
-    public void begin(HttpExchange answered, HttpResponseStatus status, String contentType) {
+    public void begin(
+            HttpExchange answered,
+            HttpResponseStatus status,
+            String contentType,
+            OptionalLong bodyBytes) {
         if (answered == exchange) {
             Http2Headers head = new DefaultHttp2Headers().status(status.codeAsText());
             HttpReply.headers(contentType).forEach(head::set);
+            bodyBytes.ifPresent(bytes -> head.setLong("content-length", bytes));
             answered.extraHeaders().forEach(head::set);
             var _ = head(head, false);
         }

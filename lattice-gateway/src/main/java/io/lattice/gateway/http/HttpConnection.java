@@ -27,6 +27,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.OptionalLong;
 import java.util.Queue;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -390,17 +391,25 @@ final class HttpConnection extends TakenConnection {
     }
 
     @Override
-    public void begin(HttpExchange answered, HttpResponseStatus status, String contentType) {
+    public void begin(
+            HttpExchange answered,
+            HttpResponseStatus status,
+            String contentType,
+            OptionalLong bodyBytes) {
         if (answered != exchange) {
             return;
         }
         HttpResponse response = new DefaultHttpResponse(version, status);
         HttpReply.headers(contentType).forEach(response.headers()::set);
         answered.extraHeaders().forEach(response.headers()::set);
-        boolean chunked = version.isKeepAliveDefault();
-        HttpUtil.setTransferEncodingChunked(response, chunked);
-        // HTTP/1.0 has no chunked encoding, so closing the connection ends the body.
-        keepAlive &= chunked;
+        if (bodyBytes.isPresent()) {
+            HttpUtil.setContentLength(response, bodyBytes.getAsLong());
+        } else if (version.isKeepAliveDefault()) {
+            HttpUtil.setTransferEncodingChunked(response, true);
+        } else {
+            // HTTP/1.0 has no chunked encoding, so closing the connection ends the body.
+            keepAlive = false;
+        }
         HttpUtil.setKeepAlive(response, stays());
         var _ = ctx().write(response);
     }

@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -126,8 +127,11 @@ final class HttpExchange {
         run(() -> stream.reply(this, reply), false);
     }
 
-    void begin(HttpResponseStatus status, String contentType) {
-        run(() -> stream.begin(this, status, contentType), true);
+    /// Begins a response whose body follows in chunks.
+    ///
+    /// @param bodyBytes the length of all chunks together, if it is known
+    void begin(HttpResponseStatus status, String contentType, OptionalLong bodyBytes) {
+        run(() -> stream.begin(this, status, contentType, bodyBytes), true);
     }
 
     void chunk(byte[] bytes) {

@@ -3,6 +3,7 @@ package io.lattice.gateway.http;
 import io.grpc.Attributes;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.OptionalLong;
 
 /// The transport of an [HttpExchange]: an HTTP/1.1 connection, which carries one exchange at a
 /// time, an HTTP/2 stream, or a WebSocket. All methods except [#isWritable] are used on the event
@@ -21,7 +22,11 @@ interface HttpStream {
 
     void reply(HttpExchange answered, HttpReply reply);
 
-    void begin(HttpExchange answered, HttpResponseStatus status, String contentType);
+    void begin(
+            HttpExchange answered,
+            HttpResponseStatus status,
+            String contentType,
+            OptionalLong bodyBytes);
 
     void chunk(HttpExchange answered, byte[] bytes);
 

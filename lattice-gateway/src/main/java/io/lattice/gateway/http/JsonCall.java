@@ -24,6 +24,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalLong;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -391,13 +392,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
     @Override
     public void sendMessage(A message) {
         if (message instanceof LongMessage parts) {
-            parts.openJson(this::line);
-            synchronized (answering) {
-                if (!closed) {
-                    inParts = true;
-                    begin(HttpResponseStatus.OK);
-                }
-            }
+            parts.openJson(new Parts());
             return;
         }
         if (cancelled) {
@@ -414,7 +409,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                 return;
             }
             if (method.streamsResponses()) {
-                begin(HttpResponseStatus.OK);
+                begin(HttpResponseStatus.OK, OptionalLong.empty());
                 line("{\"result\":" + json + "}\n");
             } else {
                 only = json;
@@ -426,10 +421,10 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         exchange.chunk(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private void begin(HttpResponseStatus status) {
+    private void begin(HttpResponseStatus status, OptionalLong bodyBytes) {
         if (!begun) {
             begun = true;
-            exchange.begin(status, HttpReply.JSON);
+            exchange.begin(status, HttpReply.JSON, bodyBytes);
         }
     }
 
@@ -469,7 +464,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
                                         : JsonStatus.json(status).toString()));
                 return;
             }
-            begin(http);
+            begin(http, OptionalLong.empty());
             if (!status.isOk()) {
                 line(JsonStatus.streamError(status) + "\n");
             }
@@ -515,6 +510,29 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             exchange.stream().loop().execute(part);
         } catch (RejectedExecutionException e) {
             LOG.debug("an event loop has ended, and its calls with it", e);
+        }
+    }
+
+    /// Receives the single response incrementally.
+    private final class Parts implements LongMessage.JsonTarget {
+        @Override
+        public void begin(long bytes) {
+            open(OptionalLong.of(bytes));
+        }
+
+        @Override
+        public void write(String part) {
+            open(OptionalLong.empty());
+            line(part);
+        }
+
+        private void open(OptionalLong bodyBytes) {
+            synchronized (answering) {
+                if (!closed) {
+                    inParts = true;
+                    JsonCall.this.begin(HttpResponseStatus.OK, bodyBytes);
+                }
+            }
         }
     }
 

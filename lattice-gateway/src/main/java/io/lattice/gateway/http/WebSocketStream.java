@@ -32,6 +32,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -253,7 +254,11 @@ final class WebSocketStream extends TakenConnection {
     }
 
     @Override
-    public void begin(HttpExchange answered, HttpResponseStatus status, String contentType) {
+    public void begin(
+            HttpExchange answered,
+            HttpResponseStatus status,
+            String contentType,
+            OptionalLong bodyBytes) {
         // The handshake response already carried the headers.
     }
 

@@ -16,11 +16,19 @@ import org.jspecify.annotations.Nullable;
 /// Sends the single response of a unary call when that response is too large to hold in memory. It
 /// announces the message's total length first, and then writes the message part by part as the
 /// client reads it.
+///
+/// The length of a response in JSON is found by printing all parts once without sending them. Some
+/// clients would otherwise take the first HTTP chunk for the whole response, as etcd sends only one.
 final class ChunkedUnaryRead extends ChunkedRead {
     private final ServerCallStreamObserver<?> call;
     private final BiFunction<QueryExecutor, BooleanSupplier, LongAnswer> question;
     private @Nullable LongAnswer answer;
     private @Nullable PartWriter writer;
+
+    /// The target of a response in JSON while its bytes are being counted, otherwise null.
+    private LongMessage.@Nullable JsonTarget counting;
+
+    private long jsonBytes;
 
     /// Creates the read.
     ///
@@ -47,7 +55,13 @@ final class ChunkedUnaryRead extends ChunkedRead {
         LongMessage message = new LongMessage((int) made.bytes());
         give(message);
         answer = made;
-        writer = message.writer(ProtobufParts::new, JsonParts::new);
+        writer = message.writer(ProtobufParts::new, this::countJson);
+    }
+
+    private PartWriter countJson(LongMessage.JsonTarget target) {
+        counting = target;
+        // The text has only ASCII characters, because keys and values are in Base64.
+        return new JsonParts(text -> jsonBytes += text.length());
     }
 
     /// Passes the message to gRPC. The cast is safe because the method's marshaller accepts both
@@ -65,7 +79,16 @@ final class ChunkedUnaryRead extends ChunkedRead {
         AnswerPart part = answer.next(PART_BYTES);
         if (part != null) {
             writer.write(part);
+            return true;
         }
-        return part != null;
+        LongMessage.JsonTarget target = counting;
+        if (target == null) {
+            return false;
+        }
+        counting = null;
+        target.begin(jsonBytes);
+        writer = new JsonParts(target::write);
+        answer.rewind();
+        return true;
     }
 }

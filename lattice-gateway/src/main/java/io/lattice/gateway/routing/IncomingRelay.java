@@ -166,8 +166,7 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
         }
         send(RelayResponse.newBuilder().setLongBytes(parts.length()));
         if (Boolean.TRUE.equals(attributes.get(CallHeaders.JSON))) {
-            parts.openJson(text ->
-                    send(RelayResponse.newBuilder().setPart(ByteString.copyFromUtf8(text))));
+            parts.openJson(new JsonParts());
         } else {
             parts.openProtobuf(new Parts());
         }
@@ -233,6 +232,19 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
                     sendPart();
                 }
             }
+        }
+    }
+
+    /// Receives the text of a long response in JSON.
+    private final class JsonParts implements LongMessage.JsonTarget {
+        @Override
+        public void begin(long bytes) {
+            send(RelayResponse.newBuilder().setJsonBytes(bytes));
+        }
+
+        @Override
+        public void write(String text) {
+            send(RelayResponse.newBuilder().setPart(ByteString.copyFromUtf8(text)));
         }
     }
 

@@ -244,6 +244,10 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
                     switch (response.getContentCase()) {
                         case MESSAGE -> responses.whole(response.getMessage());
                         case LONG_BYTES -> responses.begin(response.getLongBytes());
+                        case JSON_BYTES -> {
+                            responses.beginJson(response.getJsonBytes());
+                            yield null;
+                        }
                         case PART -> responses.part(response.getPart());
                         case ACCEPTED -> {
                             call.request(1);

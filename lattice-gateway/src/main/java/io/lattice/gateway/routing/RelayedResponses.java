@@ -40,6 +40,7 @@ final class RelayedResponses<A> {
     private final ResponseMemory.Account memory;
     private final StreamControl control;
     private @Nullable Parts parts;
+    private LongMessage.@Nullable JsonTarget json;
     private boolean begun;
     private long counted;
 
@@ -79,12 +80,19 @@ final class RelayedResponses<A> {
         if (refusal == null) {
             LongMessage message = new LongMessage(length);
             send(message);
-            parts =
-                    message.<Parts>writer(
-                            protobuf -> part -> part.writeTo(protobuf),
-                            json -> part -> json.accept(part.toStringUtf8()));
+            parts = message.<Parts>writer(protobuf -> part -> part.writeTo(protobuf), this::inJson);
         }
         return refusal;
+    }
+
+    private Parts inJson(LongMessage.JsonTarget target) {
+        json = target;
+        return part -> target.write(part.toStringUtf8());
+    }
+
+    /// Announces the length of a response in JSON that has begun.
+    void beginJson(long bytes) {
+        Objects.requireNonNull(json, "a length came before its response").begin(bytes);
     }
 
     /// Sends the next part. Returns the status that ends the call instead, or null.

@@ -5,7 +5,6 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +27,17 @@ public final class LongMessage {
 
     private final int length;
     private @Nullable OutputStream protobuf;
-    private @Nullable Consumer<String> json;
+    private @Nullable JsonTarget json;
+
+    /// Receives a response in JSON.
+    public interface JsonTarget {
+        /// Announces the length of the whole text, before its first part. Only a node of version
+        /// 0.4.0 or earlier, whose response is relayed, leaves this out.
+        void begin(long bytes);
+
+        /// Writes the next part of the text.
+        void write(String part);
+    }
 
     /// Creates a placeholder for a message.
     ///
@@ -48,14 +57,13 @@ public final class LongMessage {
     }
 
     /// Sets the target for JSON output. Used by calls that respond in JSON.
-    public void openJson(Consumer<String> target) {
+    public void openJson(JsonTarget target) {
         json = target;
     }
 
     /// Returns a writer for the format that the call selected, created by the matching function.
     /// Must be called after the message has been passed to the call.
-    public <W> W writer(
-            Function<OutputStream, W> inProtobuf, Function<Consumer<String>, W> inJson) {
+    public <W> W writer(Function<OutputStream, W> inProtobuf, Function<JsonTarget, W> inJson) {
         if (json != null) {
             return inJson.apply(json);
         }

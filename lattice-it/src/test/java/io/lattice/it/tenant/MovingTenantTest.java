@@ -311,6 +311,7 @@ class MovingTenantTest {
         assertThat(grown.kv(RELAY, "large").range(everything().build()).equals(direct)).isTrue();
         assertThat(rangeAsJson(RELAY))
                 .hasSizeGreaterThan(16 << 20)
+                .matches(body -> body.startsWith("{"), "is not in chunks")
                 .matches(rangeAsJson(1)::equals, "equals the direct response");
         List<RangeStreamResponse> chunks = new ArrayList<>();
         grown.kv(RELAY, "large").rangeStream(everything().build()).forEachRemaining(chunks::add);
@@ -325,6 +326,8 @@ class MovingTenantTest {
                         List.of(
                                 "curl",
                                 "-sS",
+                                // This would show the framing of a response in chunks.
+                                "--raw",
                                 "-H",
                                 "lattice-tenant: large",
                                 "-d",

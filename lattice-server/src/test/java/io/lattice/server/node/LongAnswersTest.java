@@ -297,10 +297,38 @@ final class LongAnswersTest {
         assertThat(json("txn", JsonText.of(txn)).equals(JsonText.of(client().txn(txn)))).isTrue();
     }
 
+    @Test
+    void sortedListsAndPreviousValuesInJsonAreWhole() throws IOException, InterruptedException {
+        RangeRequest sorted =
+                ALL.toBuilder()
+                        .setSortTarget(RangeRequest.SortTarget.VALUE)
+                        .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                        .setLimit(12)
+                        .build();
+        DeleteRangeRequest deletion =
+                DeleteRangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("json/"))
+                        .setRangeEnd(ByteString.copyFromUtf8("json0"))
+                        .setPrevKv(true)
+                        .build();
+        for (int i = 0; i < 3; i++) {
+            put("json/" + i, ByteString.copyFrom(new byte[1_000_000]));
+        }
+
+        DeleteRangeResponse.Builder deleted = DeleteRangeResponse.newBuilder();
+        JsonFormat.parser().merge(json("deleterange", JsonText.of(deletion)), deleted);
+
+        assertThat(deleted.getPrevKvsCount()).isEqualTo(3);
+        assertThat(json("range", JsonText.of(sorted)).equals(JsonText.of(client().range(sorted))))
+                .isTrue();
+    }
+
+    /// Returns the body of a response, which must have announced its length.
     private static String json(String call, String request)
             throws IOException, InterruptedException {
         try (HttpClient client = HttpClient.newHttpClient()) {
-            return client.send(
+            HttpResponse<String> response =
+                    client.send(
                             HttpRequest.newBuilder(
                                             URI.create(
                                                     "http://127.0.0.1:" + port + "/v3/kv/" + call))
@@ -308,8 +336,10 @@ final class LongAnswersTest {
                                     .timeout(Duration.ofSeconds(SECONDS))
                                     .POST(HttpRequest.BodyPublishers.ofString(request))
                                     .build(),
-                            HttpResponse.BodyHandlers.ofString())
-                    .body();
+                            HttpResponse.BodyHandlers.ofString());
+            assertThat(response.headers().firstValueAsLong("content-length"))
+                    .hasValue(response.body().length());
+            return response.body();
         }
     }
 

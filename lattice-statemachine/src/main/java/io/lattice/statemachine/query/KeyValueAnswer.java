@@ -82,4 +82,13 @@ final class KeyValueAnswer implements LongAnswer {
         over = true;
         return ends ? new AnswerPart.End(rest.get()) : null;
     }
+
+    @Override
+    public void rewind() {
+        begun = false;
+        over = false;
+        if (keyValues != null) {
+            keyValues.rewind();
+        }
+    }
 }

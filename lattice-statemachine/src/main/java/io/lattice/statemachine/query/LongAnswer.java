@@ -15,6 +15,9 @@ public interface LongAnswer {
     /// @param bytesMax the target size of a part with key-values; a larger key-value is not split
     @Nullable AnswerPart next(long bytesMax);
 
+    /// Starts over, so that the same parts are returned again.
+    void rewind();
+
     /// Returns the size of a message in protobuf encoding when it is a field of another message.
     ///
     /// @param bytes the size of the message on its own

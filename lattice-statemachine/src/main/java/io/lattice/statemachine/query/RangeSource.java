@@ -30,6 +30,9 @@ interface RangeSource {
     /// one.
     List<KeyValue> next(long bytesMax);
 
+    /// Starts over with the first key-value.
+    void rewind();
+
     /// Scans the range to measure it, and returns a source of its key-values.
     ///
     /// @param sortBytesMax the heap that a sort may use
@@ -91,6 +94,11 @@ interface RangeSource {
         @Override
         public List<KeyValue> next(long bytesMax) {
             throw new IllegalStateException("a count has no key-values");
+        }
+
+        @Override
+        public void rewind() {
+            // A count has no position.
         }
     }
 }

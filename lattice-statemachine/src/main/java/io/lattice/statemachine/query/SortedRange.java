@@ -44,6 +44,7 @@ final class SortedRange implements RangeSource {
     private long count;
     private boolean more;
     private long bytes;
+    private final long total;
     private long left;
     private @Nullable Entry last;
 
@@ -80,6 +81,7 @@ final class SortedRange implements RangeSource {
         this.order = order(request);
         this.heldBytesMax = heldBytesMax;
         measure();
+        this.total = left;
     }
 
     /// Returns the sort order. Ties are in ascending key order, even in a descending sort.
@@ -178,8 +180,9 @@ final class SortedRange implements RangeSource {
                 RangeSource.bytesOf(key, record, request));
     }
 
-    /// Returns the first entries that sort after `after`: at most `most`, within the memory limit.
-    private List<Entry> choose(Entry after, long most) {
+    /// Returns the first entries that sort after `after`, if it is given: at most `most`, within
+    /// the memory limit.
+    private List<Entry> choose(@Nullable Entry after, long most) {
         Choice choice = new Choice(after, most);
         var _ = scan(choice::offer);
         return choice.sorted();
@@ -248,7 +251,7 @@ final class SortedRange implements RangeSource {
         List<KeyValue> made = new ArrayList<>();
         long size = 0;
         while (left > 0 && size < bytesMax) {
-            if (chosen.isEmpty() && last != null) {
+            if (chosen.isEmpty()) {
                 chosen.addAll(choose(last, left));
             }
             Entry entry = chosen.remove();
@@ -262,5 +265,12 @@ final class SortedRange implements RangeSource {
             left--;
         }
         return made;
+    }
+
+    @Override
+    public void rewind() {
+        chosen.clear();
+        last = null;
+        left = total;
     }
 }

@@ -21,6 +21,9 @@ final class StoredRange implements RangeSource {
     private boolean more;
     private long bytes;
 
+    /// The number of key-values in the response.
+    private final long total;
+
     /// The number of key-values not yet returned.
     private long left;
 
@@ -31,6 +34,7 @@ final class StoredRange implements RangeSource {
         this.rest = RangeReader.rangeOf(reader, request);
         this.last = rest.lower();
         measure();
+        this.total = left;
     }
 
     private void measure() {
@@ -100,5 +104,11 @@ final class StoredRange implements RangeSource {
         left -= found.size();
         rest = rest.behind(last);
         return RangeReader.readKeyValues(reader, found, request);
+    }
+
+    @Override
+    public void rewind() {
+        rest = RangeReader.rangeOf(reader, request);
+        left = total;
     }
 }

@@ -50,4 +50,11 @@ final class TxnAnswer implements LongAnswer {
         at = responses.size() + 1;
         return ends ? new AnswerPart.End(TxnResponse.getDefaultInstance()) : null;
     }
+
+    @Override
+    public void rewind() {
+        begun = false;
+        at = 0;
+        responses.forEach(LongAnswer::rewind);
+    }
 }
