@@ -165,9 +165,11 @@ final class Outbox {
                                         : new Addressed(next.watch, batch.first(count), false));
         inside = count > 0 && next.more;
         batches.removeFirst();
-        if (count == 0) {
+        if (count == 0 && batch.watcher().isOpen()) {
             subscriber.lookUp(batch.watcher(), batch.events().getFirst().revision());
-        } else if (count < all) {
+            // The watcher gets its later events again when it catches up.
+            batches.removeIf(later -> later.watch == next.watch);
+        } else if (count > 0 && count < all) {
             batches.addFirst(new Addressed(next.watch, batch.behind(count), false));
         }
         return frame;

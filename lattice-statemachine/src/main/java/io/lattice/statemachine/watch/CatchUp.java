@@ -21,7 +21,7 @@ public record CatchUp(
     /// The result of one bounded catch-up pass over the history.
     ///
     /// @param catchUp the request that the pass served
-    /// @param batches the events found, one batch for each watcher that has any
+    /// @param batches the events found, in the order in which to send them
     /// @param reached the revision up to which all events were found
     /// @param expired the watchers that need a compacted revision
     /// @param compactRevision the oldest revision that is still available

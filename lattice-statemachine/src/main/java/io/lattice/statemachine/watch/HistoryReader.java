@@ -51,9 +51,10 @@ public final class HistoryReader {
                     change -> pass.accept(new WatchEvent(change)));
         }
         readPrevious(view, pass, catchUp.to());
+        List<EventBatch> batches = pass.batches(catchUp.to());
         return new CatchUp.Result(
                 catchUp,
-                pass.batches(catchUp.to()),
+                catchUp.includesInStep() ? RevisionOrder.of(batches) : batches,
                 pass.reached(catchUp.to()),
                 expired,
                 compacted,

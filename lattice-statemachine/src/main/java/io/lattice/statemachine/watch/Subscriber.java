@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// All synced watchers of the stream share one bounded queue. If the queue overflows, it is dropped
 /// and the whole stream is *lagging*. Its synced watchers have then received everything before
 /// revision [#from], and catch up from there like unsynced ones. A client that does not read
-/// therefore costs no memory beyond that of its watchers.
+/// therefore costs no memory beyond that of its watchers. A burst can make any stream lag, so the
+/// events of synced watchers keep their [RevisionOrder] then too.
 ///
 /// The apply thread calls [#offer], [#dropQueueBefore] and [#fallBehind] with the hub's lock held.
 /// The public methods belong to the stream's own thread.
@@ -255,8 +256,8 @@ public final class Subscriber {
         }
     }
 
-    /// Dequeues newly applied events, about as many as should be sent at once. Returns an empty
-    /// list if none are queued.
+    /// Dequeues newly applied events, about as many as should be sent at once, in
+    /// [RevisionOrder]. Returns an empty list if none are queued.
     public List<EventBatch> take() {
         List<Waiting> taken;
         long bound;
@@ -284,7 +285,7 @@ public final class Subscriber {
             from = last + 1;
             publishQueueSize();
         }
-        return batches(taken, bound);
+        return RevisionOrder.of(batches(taken, bound));
     }
 
     private static List<EventBatch> batches(List<Waiting> taken, long bound) {
@@ -402,7 +403,8 @@ public final class Subscriber {
             // What was applied meanwhile is for the next pass.
             moved(pending, pass.reached(revision), includesInStep);
         }
-        return pass.batches(revision);
+        List<EventBatch> batches = pass.batches(revision);
+        return includesInStep ? RevisionOrder.of(batches) : batches;
     }
 
     /// Returns a request for the events that must be read from the store's history, or null if
