@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A simple token ([SimpleTokens]) contains the log index of its login. If this node has not
 /// applied that index yet, the call normally waits until the node has caught up. The interceptor
-/// also ends an open stream, other than a keepalive stream, when its user loses a permission
+/// also ends an open stream, other than a keepalive stream, when its user loses access
 /// ([StreamAccess]).
 public final class AuthGate implements ServerInterceptor {
     /// etcd's error text. A proxy presents one certificate for all its clients, and they must not
@@ -119,20 +119,33 @@ public final class AuthGate implements ServerInterceptor {
             boolean guarded =
                     !method.getType().serverSendsOneMessage()
                             && !LeaseGrpc.SERVICE_NAME.equals(method.getServiceName());
+            StreamAccess access =
+                    guarded ? new StreamAccess(() -> group.auth(keyspace), caller) : null;
             ServerCall.Listener<Q> service =
-                    guarded
-                            ? streams.guard(
-                                    call,
-                                    headers,
-                                    next,
-                                    new StreamAccess(() -> group.auth(keyspace), caller))
-                            : next.startCall(call, headers);
-            return new Listener<>(service, call, context, need) {
+                    access == null
+                            ? next.startCall(call, headers)
+                            : guard(call, headers, next, access);
+            return new Listener<>(
+                    service, call, access == null ? context : access.in(context), need, access) {
                 @Override
                 @Nullable Status refusal(RequiredRole needed) {
                     return AuthGate.this.refusal(keyspace, caller, needed);
                 }
             };
+        } finally {
+            context.detach(outer);
+        }
+    }
+
+    private <Q, A> ServerCall.Listener<Q> guard(
+            ServerCall<Q, A> call,
+            Metadata headers,
+            ServerCallHandler<Q, A> next,
+            StreamAccess access) {
+        Context context = access.in(Context.current());
+        Context outer = context.attach();
+        try {
+            return streams.guard(call, headers, next, access::denial);
         } finally {
             context.detach(outer);
         }
@@ -162,13 +175,16 @@ public final class AuthGate implements ServerInterceptor {
     private abstract static class Listener<Q> extends RefusableListener<Q> {
         private final ServerCall<Q, ?> call;
         private final RequiredRole need;
+        private final @Nullable StreamAccess access;
 
         Listener(
                 ServerCall.Listener<Q> service,
                 ServerCall<Q, ?> call,
                 Context context,
-                RequiredRole need) {
+                RequiredRole need,
+                @Nullable StreamAccess access) {
             super(service, context);
+            this.access = access;
             this.call = call;
             this.need = need;
         }
@@ -179,6 +195,10 @@ public final class AuthGate implements ServerInterceptor {
         public void onMessage(Q message) {
             if (isRefused()) {
                 return;
+            }
+            if (access != null) {
+                // First, so that no change of roles falls between this check and the later ones.
+                access.serve(message);
             }
             Status refusal = need == RequiredRole.NOTHING ? null : refusal(need.of(message));
             if (refusal == null) {

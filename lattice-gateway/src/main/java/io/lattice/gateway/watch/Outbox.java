@@ -41,6 +41,9 @@ final class Outbox {
     /// Messages that are already encoded and must be sent before anything else.
     private final ArrayDeque<WatchFrame> fragments = new ArrayDeque<>();
 
+    /// The watch whose events the [#fragments] hold, or null if they hold a response to a request.
+    private @Nullable Watch encodedFor;
+
     private int lastBytes;
 
     /// Whether a multi-part response is incomplete. No other message may be sent between its parts.
@@ -88,6 +91,14 @@ final class Outbox {
     /// Records that no further parts of the current response will follow.
     void endParts() {
         inside = false;
+    }
+
+    /// Drops the events of a watch that are already encoded. Its other events are dropped once its
+    /// watcher is closed.
+    void dropFragments(Watch watch) {
+        if (encodedFor == watch) {
+            fragments.clear();
+        }
     }
 
     /// Returns whether nothing can be sent at the moment.
@@ -150,9 +161,11 @@ final class Outbox {
             return fragments.remove();
         }
         if (!answers.isEmpty() && !inside) {
+            encodedFor = null;
             return WatchFrame.of(answers.remove());
         }
         Addressed next = batches.getFirst();
+        encodedFor = next.watch;
         EventBatch batch = next.batch;
         int all = batch.events().size();
         int count = sendable(batch);

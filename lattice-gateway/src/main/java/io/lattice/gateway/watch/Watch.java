@@ -41,21 +41,32 @@ final class Watch {
         return fragments;
     }
 
+    /// Returns the first watched key.
+    ByteString key() {
+        return RecordCodec.userKey(watcher.range().lower());
+    }
+
+    /// Returns the end of the watched range, as in a create request.
+    ByteString rangeEnd() {
+        if (watcher.range().isSingle()) {
+            return ByteString.EMPTY;
+        }
+        ByteString end = RecordCodec.userKey(watcher.range().upper());
+        return end.isEmpty() ? Prefixes.end(end) : end;
+    }
+
     /// Returns the request that creates this watch on another stream.
     WatchRequest resumeAt(long revision) {
         Watcher.Spec spec = watcher.spec();
         WatchCreateRequest.Builder create =
                 WatchCreateRequest.newBuilder()
                         .setWatchId(spec.id())
-                        .setKey(RecordCodec.userKey(spec.range().lower()))
+                        .setKey(key())
+                        .setRangeEnd(rangeEnd())
                         .setStartRevision(revision)
                         .setPrevKv(spec.wantsPrevious())
                         .setFragment(fragments)
                         .setProgressNotify(notifies);
-        if (!spec.range().isSingle()) {
-            ByteString end = RecordCodec.userKey(spec.range().upper());
-            create.setRangeEnd(end.isEmpty() ? Prefixes.end(end) : end);
-        }
         if (spec.skipsPuts()) {
             create.addFilters(FilterType.NOPUT);
         }

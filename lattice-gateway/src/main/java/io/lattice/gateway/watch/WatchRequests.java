@@ -11,6 +11,7 @@ import io.lattice.proto.etcdserverpb.WatchProgressRequest;
 import io.lattice.proto.etcdserverpb.WatchRequest;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.statemachine.mvcc.KeyRange;
+import io.lattice.statemachine.txn.Permissions;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.watch.Subscriber;
 import io.lattice.statemachine.watch.Watcher;
@@ -59,7 +60,7 @@ final class WatchRequests {
 
     private final WatchStream stream;
     private final WatchContext context;
-    private final WatchStream.Permit permit;
+    private final WatchAccess access;
     private final StreamThread thread;
     private final Subscriber subscriber;
     private final Outbox outbox;
@@ -98,13 +99,13 @@ final class WatchRequests {
     WatchRequests(
             WatchStream stream,
             WatchContext context,
-            WatchStream.Permit permit,
+            WatchAccess access,
             StreamThread thread,
             Subscriber subscriber,
             Outbox outbox) {
         this.stream = stream;
         this.context = context;
-        this.permit = permit;
+        this.access = access;
         this.thread = thread;
         this.subscriber = subscriber;
         this.outbox = outbox;
@@ -252,8 +253,7 @@ final class WatchRequests {
             return;
         }
         ByteString key = request.getKey().isEmpty() ? LOWEST_KEY : request.getKey();
-        // Checked once: the stream ends if its user loses a permission.
-        Refusal denied = permit.refusal(key, request.getRangeEnd());
+        Refusal denied = access.refusal(key, request.getRangeEnd());
         if (denied != null) {
             refuse(goText(denied));
             return;
@@ -342,21 +342,40 @@ final class WatchRequests {
 
     /// Cancels a watch. As in etcd, a watch that compaction has ended can still be cancelled.
     private void cancel(WatchCancelRequest request) {
-        Watch watch = watches.remove(request.getWatchId());
+        Watch watch = watches.get(request.getWatchId());
         if (watch == null) {
             return;
         }
         if (!watch.watcher().isOpen()) {
             overtaken--;
         }
+        cancel(watch, "");
+    }
+
+    /// Cancels the watches whose keys the user may no longer read, and drops their unsent events.
+    void cancelDenied() {
+        Permissions permissions = access.takeChange();
+        for (Watch watch : List.copyOf(watches.values())) {
+            Refusal denied = permissions.read(watch.key(), watch.rangeEnd());
+            if (denied != null && watch.watcher().isOpen()) {
+                outbox.dropFragments(watch);
+                cancel(watch, goText(denied));
+            }
+        }
+    }
+
+    private void cancel(Watch watch, String reason) {
+        long id = watch.watcher().id();
+        watches.remove(id);
         subscriber.cancel(watch.watcher());
         context.watchers().release(watch.places());
         stream.noteWatchersLeft();
         outbox.answer(
                 WatchResponse.newBuilder()
                         .setHeader(context.header().apply(subscriber.revision()))
-                        .setWatchId(request.getWatchId())
+                        .setWatchId(id)
                         .setCanceled(true)
+                        .setCancelReason(reason)
                         .build());
     }
 

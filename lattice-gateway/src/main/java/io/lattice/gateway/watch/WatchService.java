@@ -14,6 +14,7 @@ import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
+import io.lattice.gateway.auth.StreamAccess;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
@@ -27,9 +28,6 @@ import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
-import io.lattice.statemachine.auth.AuthState;
-import io.lattice.statemachine.txn.Caller;
-import io.lattice.statemachine.txn.RefusalException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
@@ -130,7 +128,7 @@ public final class WatchService implements BindableService {
                         contexts.of(Tenant.current().keyspace()),
                         packs,
                         control,
-                        permit(Tenant.current().keyspace()),
+                        access(Tenant.current().keyspace()),
                         streams::remove);
         stream.continueFrom(resumption);
         streams.add(stream, Tenant.current().keyspace(), client);
@@ -140,20 +138,15 @@ public final class WatchService implements BindableService {
         return stream;
     }
 
-    /// Returns a check that uses the client's roles at the time of each create request.
-    private WatchStream.Permit permit(int keyspace) {
-        Caller caller = Credentials.current();
-        return (key, rangeEnd) -> {
-            AuthState auth = group.auth(keyspace);
-            if (!auth.enabled()) {
-                return null;
-            }
-            try {
-                return caller.permissions(auth).read(key, rangeEnd);
-            } catch (RefusalException e) {
-                return e.refusal();
-            }
-        };
+    private WatchAccess access(int keyspace) {
+        return new WatchAccess(
+                () -> group.auth(keyspace), Credentials.current(), StreamAccess.currentUser());
+    }
+
+    /// Cancels the idle watchers whose users may no longer read their keys. Must be called
+    /// periodically.
+    public void cancelDenied() {
+        streams.all().forEach(WatchStream::pollAccess);
     }
 
     /// Returns the number of open streams.

@@ -1,6 +1,5 @@
 package io.lattice.gateway.watch;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -12,7 +11,6 @@ import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.inspect.WatchStreamSummary;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.watch.CatchUp;
 import io.lattice.statemachine.watch.EventBatch;
 import io.lattice.statemachine.watch.HistoryReader;
@@ -56,6 +54,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     private final WatchContext context;
     private final StreamThread thread;
     private final StreamControl control;
+    private final WatchAccess access;
     private final Consumer<WatchStream> onEnd;
     private final Subscriber subscriber;
     private final Outbox outbox;
@@ -71,24 +70,17 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
 
     private long idleSinceNanos = System.nanoTime();
 
-    /// Checks whether the client is authorized to watch a key range.
-    @FunctionalInterface
-    public interface Permit {
-        /// Returns the reason why the client may not watch a range, or null if it may. The range is
-        /// given as in a create request.
-        @Nullable Refusal refusal(ByteString key, ByteString rangeEnd);
-    }
-
     private WatchStream(
             ServerCallStreamObserver<WatchFrame> call,
             WatchContext context,
             StreamThread thread,
             boolean packs,
             StreamControl control,
-            Permit permit,
+            WatchAccess access,
             Consumer<WatchStream> onEnd) {
         this.call = call;
         this.control = control;
+        this.access = access;
         this.context = context;
         this.thread = thread;
         this.onEnd = onEnd;
@@ -97,7 +89,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         this.untaken =
                 new UnreadEventMemory(context.memory(), thread, this::pump, this::dropUntaken);
         this.outbox = new Outbox(call, context, subscriber, packs, untaken);
-        this.requests = new WatchRequests(this, context, permit, thread, subscriber, outbox);
+        this.requests = new WatchRequests(this, context, access, thread, subscriber, outbox);
         this.parts = new PartReader(context, thread, new Parts());
     }
 
@@ -106,18 +98,18 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     /// @param packs whether several messages may be sent in one write; see
     ///     [io.lattice.gateway.wire.PackedMessages]
     /// @param control controls the call's transport stream
-    /// @param permit checked before each watch is created
+    /// @param access checked before a watch is created, and again when users or roles change
     /// @param onEnd called once when the stream ends, for any reason
-    public static WatchStream open(
+    static WatchStream open(
             ServerCallStreamObserver<WatchFrame> call,
             WatchContext context,
             boolean packs,
             StreamControl control,
-            Permit permit,
+            WatchAccess access,
             Consumer<WatchStream> onEnd) {
         WatchStream stream =
                 new WatchStream(
-                        call, context, StreamThread.current(), packs, control, permit, onEnd);
+                        call, context, StreamThread.current(), packs, control, access, onEnd);
         StreamThread thread = stream.thread;
         call.setOnCancelHandler(() -> thread.run(stream::release));
         call.setOnReadyHandler(() -> thread.run(stream::pump));
@@ -207,7 +199,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     /// something.
     private boolean turn() {
         if (!outbox.isIdle()) {
-            return outbox.send();
+            return send();
         }
         if (parts.isBusy()) {
             if (hasRoomToCatchUp()) {
@@ -231,6 +223,27 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
             return !readingHistory || !outbox.isEmpty();
         }
         return !outbox.isEmpty();
+    }
+
+    /// Sends the next messages as [Outbox#send] does, unless the watchers must be checked first. The
+    /// events are already loaded at this point, so none of them is newer than the checked state.
+    private boolean send() {
+        if (access.hasChanged()) {
+            requests.cancelDenied();
+            return true;
+        }
+        return outbox.send();
+    }
+
+    /// Cancels the watchers whose keys the user may no longer read, even if the stream has nothing
+    /// to send. May be called from any thread.
+    void pollAccess() {
+        if (access.hasChanged()) {
+            thread.later(() -> {
+                guarded(requests::cancelDenied);
+                pump();
+            });
+        }
     }
 
     /// Returns whether there is memory for a catch-up pass. A pass over past events ends after 256
@@ -390,7 +403,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
         while (call.isReady()) {
             while (!outbox.isEmpty()) {
-                if (!call.isReady() || !outbox.send()) {
+                if (!call.isReady() || !send()) {
                     return false;
                 }
             }

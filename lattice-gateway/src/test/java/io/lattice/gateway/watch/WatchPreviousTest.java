@@ -21,8 +21,10 @@ import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.storage.StoreOptions;
+import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import io.netty.channel.DefaultEventLoop;
@@ -54,6 +56,7 @@ class WatchPreviousTest {
     private final FakeCall call = new FakeCall();
     private final WatchHub hub = new WatchHub();
     private StateStore store;
+    private WatchStream stream;
     private long index;
 
     @BeforeEach
@@ -82,13 +85,13 @@ class WatchPreviousTest {
                         new WatchContext.Limits(
                                 1 << 20, 10, Duration.ofHours(1), () -> Duration.ofHours(1)));
         onLoop(() -> {
-            WatchStream stream =
+            stream =
                     WatchStream.open(
                             call,
                             context,
                             false,
                             StreamControl.NONE,
-                            (key, rangeEnd) -> null,
+                            new WatchAccess(() -> AuthState.EMPTY, Caller.UNKNOWN, Caller.UNKNOWN),
                             ended -> {});
             stream.onNext(
                     WatchRequest.newBuilder()
@@ -185,5 +188,39 @@ class WatchPreviousTest {
         assertThat(told.getLast().getFragment()).isFalse();
         apply(Command.newBuilder().setPut(PutRequest.newBuilder().setKey(key(0)).setValue(key(0))));
         assertThat(received().getLast().getEventsList()).as("in step again").hasSize(1);
+    }
+
+    @Test
+    void aWatcherThatGetsARevisionInPartsGetsItsLaterEventsOnlyOnce() throws Exception {
+        WatchRequest.Builder other = WatchRequest.newBuilder();
+        other.getCreateRequestBuilder().setKey(ByteString.copyFromUtf8("other"));
+        onLoop(() -> {
+            stream.onNext(other.build());
+            return true;
+        });
+        assertThat(received()).hasSize(2);
+        onLoop(() -> call.hasRoom = false);
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = 0; i < KEYS; i++) {
+            txn.addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete(i)));
+        }
+        apply(Command.newBuilder().setTxn(txn));
+        for (ByteString key : List.of(other.getCreateRequest().getKey(), key(0))) {
+            apply(Command.newBuilder().setPut(PutRequest.newBuilder().setKey(key)));
+        }
+
+        onLoop(() -> {
+            call.hasRoom = true;
+            call.onReady.run();
+            return true;
+        });
+
+        assertThat(
+                        received().stream()
+                                .filter(response -> response.getWatchId() == 0)
+                                .flatMap(response -> response.getEventsList().stream())
+                                .map(event -> event.getKv().getModRevision()))
+                .hasSize(KEYS + 1)
+                .isSorted();
     }
 }

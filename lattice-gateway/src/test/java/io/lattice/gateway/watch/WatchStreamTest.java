@@ -22,9 +22,12 @@ import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.StoreOptions;
+import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import io.netty.channel.DefaultEventLoop;
@@ -56,6 +59,7 @@ class WatchStreamTest {
     private static final int WATCHERS_MAX = 2_000;
     private static final long FUTURE = 1_000_000;
     private static final int KEYSPACE = 1;
+    private static final Caller APP = state -> new Requester("app", state.revision());
     private static final StoreOptions OPTIONS =
             new StoreOptions(8 << 20, 8 << 20, 1 << 20, 16, 2, 64);
 
@@ -70,6 +74,7 @@ class WatchStreamTest {
     private ResponseMemory memory =
             new ResponseMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20));
     private final Share watchers = TestPools.of(Limit.WATCHERS, 100_000).of(KEYSPACE);
+    private volatile AuthState auth = AuthState.EMPTY;
     private WatchStream stream;
     private int sent;
 
@@ -100,7 +105,7 @@ class WatchStreamTest {
                                 context,
                                 false,
                                 StreamControl.NONE,
-                                (key, rangeEnd) -> null,
+                                new WatchAccess(() -> auth, APP, APP),
                                 ended -> {}));
     }
 
@@ -312,6 +317,36 @@ class WatchStreamTest {
             others.release();
 
             assertThat(received().getLast().getEvents(0).getKv().getValue()).isEqualTo(large);
+        }
+    }
+
+    @Test
+    void anEncodedEventThatWaitsForMemoryIsDroppedWhenItsUserLosesAccess(@TempDir Path directory)
+            throws Exception {
+        memory =
+                new ResponseMemory(
+                        TestPools.of(Limit.RESPONSE_BYTES, 200_000),
+                        Duration.ofHours(1),
+                        Duration.ofHours(1));
+        try (StateStore store = openStore(directory)) {
+            Command.Builder large = put();
+            large.getPutBuilder().setValue(ByteString.copyFrom(new byte[100_000]));
+            apply(store, 3, large);
+            open(1);
+            WatchRequest.Builder withPrevious = create(0).toBuilder();
+            withPrevious.getCreateRequestBuilder().setPrevKv(true);
+            send(1, withPrevious.build());
+            passFences();
+            assertCreated(1);
+            ResponseMemory.Claim others = memory.of(KEYSPACE).note(150_000, () -> {});
+            apply(store, 4, put());
+            assertCreated(1);
+
+            auth = AuthState.EMPTY.enable();
+            others.release();
+
+            assertThat(received()).hasSize(2).allMatch(response -> response.getEventsCount() == 0);
+            assertThat(received().getLast().getCancelReason()).endsWith("permission denied");
         }
     }
 

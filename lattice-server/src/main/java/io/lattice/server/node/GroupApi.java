@@ -220,6 +220,10 @@ final class GroupApi {
                         NodeContext.ACCESS_POLL_PAUSE,
                         authentication::endDenied),
                 node.logged(
+                        "the check of the watchers' access",
+                        NodeContext.ACCESS_POLL_PAUSE,
+                        watches::cancelDenied),
+                node.logged(
                         "the check of arriving tenants' streams",
                         NodeContext.ACCESS_POLL_PAUSE,
                         arriving::endRefused),

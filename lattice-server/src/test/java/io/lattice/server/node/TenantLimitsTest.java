@@ -68,18 +68,19 @@ import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.v3electionpb.CampaignRequest;
 import io.lattice.proto.v3electionpb.ElectionGrpc;
 import io.lattice.proto.v3electionpb.LeaderRequest;
+import io.lattice.proto.v3electionpb.LeaderResponse;
 import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.proto.v3lockpb.LockRequest;
 import io.lattice.proto.v3lockpb.LockResponse;
 import io.lattice.proto.v3lockpb.UnlockRequest;
 import io.lattice.raft.TestNode;
+import io.lattice.statemachine.metrics.Count;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
@@ -133,6 +134,9 @@ final class TenantLimitsTest {
             [tenants.tenant.space]
             backend_quota_bytes = 1048576
             [tenants.tenant.revoked]
+            [tenants.tenant.narrowed]
+            [tenants.tenant.brief]
+            lease_ttl_max_ms = 3600000
             [tenants.tenant.spans]
             [tenants.tenant.observers]
             waiters_max = 1
@@ -711,19 +715,35 @@ final class TenantLimitsTest {
     }
 
     @Test
-    void streamsEndWhenTheirUserLosesSomethingAndOnlyThen() throws Exception {
+    void aLeaseGetsItsTtlUnlessItsTenantHasAMaximum() {
+        long years = Duration.ofDays(28 * 365).toSeconds();
+        LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(years).build();
+        long cuts = Count.LEASES_CUT.sum();
+
+        long free = LeaseGrpc.newBlockingStub(tenant("default")).leaseGrant(request).getTTL();
+        long cut = LeaseGrpc.newBlockingStub(tenant("brief")).leaseGrant(request).getTTL();
+
+        assertThat(free).isEqualTo(years);
+        assertThat(cut).isEqualTo(3_600);
+        assertThat(Count.LEASES_CUT.sum()).isEqualTo(cuts + 1);
+    }
+
+    @Test
+    void watchesEndWhenTheirUserLosesAccessAndGetNoFurtherEvent() throws Exception {
         Channel tenant = tenant("revoked");
-        List<String> users = List.of("deleted", "password", "role", "permission", "kept");
-        for (String user : users) {
+        for (String user : List.of("deleted", "password", "role", "permission")) {
             addUser(tenant, user);
             permit(tenant, user, "k");
         }
-        List<Responses<WatchResponse>> streams = new ArrayList<>(List.of(watching(tenant)));
+        Responses<WatchResponse> anonymous = watching(tenant);
         enableAuth(tenant);
-        for (String user : users) {
-            streams.add(watching(login(tenant, user)));
-        }
-        Responses<WatchResponse> kept = streams.removeLast();
+        var ended =
+                List.of(
+                        anonymous,
+                        watching(login(tenant, "deleted")),
+                        watching(login(tenant, "password")));
+        var cancelled =
+                List.of(watching(login(tenant, "role")), watching(login(tenant, "permission")));
         Channel root = login(tenant, "root");
         var auth = AuthGrpc.newBlockingStub(root);
 
@@ -735,20 +755,82 @@ final class TenantLimitsTest {
                         .build());
         auth.userRevokeRole(
                 AuthUserRevokeRoleRequest.newBuilder().setName("role").setRole("role").build());
-        auth.roleRevokePermission(
-                AuthRoleRevokePermissionRequest.newBuilder()
-                        .setRole("permission")
-                        .setKey(copyFromUtf8("k"))
-                        .build());
-        permit(root, "kept", "more");
+        forbid(root, "permission", "k", "");
         put(root, "k", 1);
 
-        assertThat(kept.next().getEventsCount()).isEqualTo(1);
-        for (Responses<WatchResponse> stream : streams) {
+        for (Responses<WatchResponse> stream : ended) {
             assertThat(stream.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
             assertThat(stream.unread()).isZero();
         }
-        assertThat(kept.hasEnded()).isFalse();
+        for (Responses<WatchResponse> stream : cancelled) {
+            assertDenied(stream.next(), 0);
+        }
+    }
+
+    @Test
+    void aLostPermissionEndsOnlyTheWatchersAndObserversOfItsKeys() throws Exception {
+        Channel tenant = tenant("narrowed");
+        addUser(tenant, "app");
+        permit(tenant, "app", "k");
+        permit(tenant, "app", "old");
+        AuthGrpc.newBlockingStub(tenant)
+                .roleGrantPermission(
+                        AuthRoleGrantPermissionRequest.newBuilder()
+                                .setName("app")
+                                .setPerm(
+                                        Permission.newBuilder()
+                                                .setKey(copyFromUtf8("e/"))
+                                                .setRangeEnd(copyFromUtf8("e0")))
+                                .build());
+        put(tenant, "e/1", 1);
+        enableAuth(tenant);
+        Channel root = login(tenant, "root");
+        Channel app = login(tenant, "app");
+        Responses<LeaderResponse> leaders = new Responses<>();
+        ElectionGrpc.newStub(app)
+                .observe(LeaderRequest.newBuilder().setName(copyFromUtf8("e")).build(), leaders);
+        leaders.next();
+        Responses<WatchResponse> events = new Responses<>();
+        var requests = WatchGrpc.newStub(app).watch(events);
+        for (String key : List.of("k", "old")) {
+            requests.onNext(watch(key));
+            assertThat(events.next().getCanceled()).isFalse();
+        }
+
+        forbid(root, "app", "old", "");
+
+        assertDenied(events.next(), 1);
+        put(root, "old", 1);
+        put(root, "k", 1);
+        put(root, "e/1", 2);
+        assertThat(events.next().getEvents(0).getKv().getKey()).isEqualTo(copyFromUtf8("k"));
+        assertThat(leaders.next().getKv().getValue()).hasSize(2);
+
+        forbid(root, "app", "e/", "e0");
+        put(root, "e/1", 3);
+        put(root, "k", 1);
+
+        assertThat(leaders.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(leaders.unread()).isZero();
+        assertThat(events.next().getEventsCount()).isEqualTo(1);
+    }
+
+    private static void forbid(Channel root, String role, String key, String rangeEnd) {
+        AuthGrpc.newBlockingStub(root)
+                .roleRevokePermission(
+                        AuthRoleRevokePermissionRequest.newBuilder()
+                                .setRole(role)
+                                .setKey(copyFromUtf8(key))
+                                .setRangeEnd(copyFromUtf8(rangeEnd))
+                                .build());
+    }
+
+    private static void assertDenied(WatchResponse response, long watchId) {
+        assertThat(response.getCanceled()).isTrue();
+        assertThat(response.getWatchId()).isEqualTo(watchId);
+        assertThat(response.getCancelReason())
+                .isEqualTo(
+                        "rpc error: code = PermissionDenied desc = etcdserver: permission denied");
     }
 
     @Test

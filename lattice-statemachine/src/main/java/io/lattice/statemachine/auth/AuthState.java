@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -163,33 +162,6 @@ public final class AuthState {
                             + (long) PERMISSION_BYTES * role.getKeyPermissionCount();
         }
         return bytes;
-    }
-
-    /// Returns whether a user has lost something since an earlier state: its account, its password,
-    /// a role, or a permission of one of its roles.
-    public boolean hasRestricted(String name, AuthState earlier) {
-        User before = earlier.user(name);
-        User now = user(name);
-        if (before == null) {
-            return false;
-        }
-        if (now == null || !now.getPassword().equals(before.getPassword())) {
-            return true;
-        }
-        return !now.getRolesList().contains(ROOT)
-                && before.getRolesList().stream()
-                        .anyMatch(role ->
-                                !now.getRolesList().contains(role) || hasNarrowed(role, earlier));
-    }
-
-    private boolean hasNarrowed(String name, AuthState earlier) {
-        Role before = earlier.role(name);
-        Role now = role(name);
-        return before != null
-                && !before.equals(now)
-                && (now == null
-                        || !new HashSet<>(now.getKeyPermissionList())
-                                .containsAll(before.getKeyPermissionList()));
     }
 
     /// Returns a copy with authentication enabled. The auth revision does not change.
