@@ -82,7 +82,8 @@ final class ApplyPatches {
             case "rely" -> {}
             case "replace" -> replace(name);
             case "method" -> hook(name, rule[3], replacingMethod(rule[3], rule[4]));
-            case "call" -> hook(name, rule[4], replacingCall(rule[3], rule[4], rule[5], fields(rule)));
+            case "call" ->
+                    hook(name, rule[4], replacingCall(rule[3], rule[4], rule[5], fields(rule)));
             default -> problems.add("found " + rule[0] + "; allowed rely, replace, method, call");
         }
     }

@@ -116,7 +116,8 @@ public final class GroupMember {
         this.calls = host.ratis().calls(groupId);
         this.appenders =
                 new LogAppenders(
-                        new CommitTeller(groupId.toByteString(), view.raftId(), host.members()));
+                        new CommitTeller(groupId.toByteString(), view.raftId(), host.members()),
+                        host.fatal());
         Proposer proposer =
                 new Proposer(
                         view,

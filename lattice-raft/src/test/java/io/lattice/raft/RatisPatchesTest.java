@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.statemachine.storage.DamagedFile;
 import java.io.File;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -157,6 +158,39 @@ class RatisPatchesTest {
 
             assertThat(nodes.started(returning).get("last")).isEqualTo("2");
             assertThat(appender.isRunning()).isTrue();
+        }
+    }
+
+    @Test
+    void aLeaderEndsIfAnEntryThatAFollowerNeedsIsDamaged() throws Exception {
+        List<PeerAddress> two = TestNode.addresses(2);
+        try (TestNodes nodes =
+                new TestNodes(id ->
+                        TestNode.settings(
+                                root.resolve(id), id, two.subList(0, 1), two.subList(1, 2)))) {
+            nodes.start(two);
+            TestNode leader = nodes.awaitLeader();
+            nodes.stop(nodes.get("n2"));
+            for (int i = 0; i < 12; i++) {
+                leader.put("large", "v".repeat(100_000));
+            }
+            // Each large entry has a segment of its own.
+            long index = leader.handle().view().lastIndex() - 9;
+            Path file = leader.settings().groupLog().resolve("current/log_" + index + "-" + index);
+            byte[] whole = Files.readAllBytes(file);
+            byte[] flipped = whole.clone();
+            flipped[whole.length / 2] ^= 1;
+            Files.write(file, flipped);
+
+            TestNode.Beginning returning = nodes.begin("n2");
+
+            await().atMost(TestNodes.LIMIT).until(() -> !leader.fatal().isEmpty());
+            assertThat(leader.fatal().getFirst())
+                    .contains(file + " is damaged", DamagedFile.PROCEDURE);
+            // A test node outlives its end, so it can be repaired and closed.
+            Files.write(file, whole);
+            assertThat(nodes.started(returning).get("large")).hasSize(100_000);
+            leader.fatal().clear();
         }
     }
 

@@ -1,7 +1,6 @@
 package io.lattice.raft.files;
 
 import java.io.IOException;
-import java.io.Reader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -10,11 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Properties;
 
 /// Reads text files in the encodings that editors and shells commonly use. In [#read], a byte-order
 /// mark selects UTF-8 or UTF-16 and is not part of the text. Without a mark, the caller's encoding
-/// applies. [#properties] reads the node's own properties files, always as UTF-8.
+/// applies.
 public final class TextFiles {
     /// A byte-order mark and the encoding that it selects.
     ///
@@ -51,20 +49,6 @@ public final class TextFiles {
             }
         }
         return decode(content, 0, unmarked);
-    }
-
-    /// Reads a properties file of the kind that nodes write.
-    ///
-    /// @throws IOException if the file is damaged; the message names the file
-    public static Properties properties(Path file) throws IOException {
-        Properties properties = new Properties();
-        try (Reader in = Files.newBufferedReader(file)) {
-            properties.load(in);
-        } catch (IllegalArgumentException | CharacterCodingException e) {
-            throw new IOException(
-                    "%s is damaged: found %s; allowed NAME=VALUE in lines".formatted(file, e), e);
-        }
-        return properties;
     }
 
     private static String decode(byte[] content, int from, Charset charset)

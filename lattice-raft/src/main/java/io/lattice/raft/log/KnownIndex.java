@@ -1,11 +1,11 @@
 package io.lattice.raft.log;
 
+import com.google.common.primitives.Longs;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
@@ -37,22 +37,21 @@ public final class KnownIndex implements AutoCloseable {
         this.file = logFolder.resolve(NAME);
     }
 
-    /// Returns the index recorded next to a log, or -1 if there is no valid record.
+    /// Returns the index recorded next to a log, or -1 if there is no valid record. Without one,
+    /// the log is only checked less strictly.
     public static long read(Path logFolder) throws IOException {
-        String text;
-        try {
-            text = Files.readString(logFolder.resolve(NAME), StandardCharsets.ISO_8859_1);
-        } catch (NoSuchFileException e) {
+        Path file = logFolder.resolve(NAME);
+        byte[] content = FileTrees.read(file);
+        if (content == null) {
             return -1;
         }
-        int end = text.indexOf(' ');
-        try {
-            long index = end < 0 ? -1 : Long.parseLong(text.substring(0, end));
-            return index >= 0 && text.equals(format(index)) ? index : -1;
-        } catch (NumberFormatException e) {
-            LOG.warn("{} is damaged, and is ignored", logFolder.resolve(NAME), e);
+        String text = new String(content, StandardCharsets.ISO_8859_1);
+        Long index = Longs.tryParse(text.substring(0, Math.max(0, text.indexOf(' '))));
+        if (index == null || index < 0 || !text.equals(format(index))) {
+            LOG.warn("{} is damaged, so it is ignored and written again", file);
             return -1;
         }
+        return index;
     }
 
     private static String format(long index) {
@@ -80,8 +79,10 @@ public final class KnownIndex implements AutoCloseable {
                 try (FileChannel channel =
                         FileChannel.open(
                                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-                    channel.write(
-                            ByteBuffer.wrap(format(index).getBytes(StandardCharsets.ISO_8859_1)));
+                    ByteBuffer line = StandardCharsets.ISO_8859_1.encode(format(index));
+                    while (line.hasRemaining()) {
+                        channel.write(line);
+                    }
                     channel.force(false);
                 }
                 written = index;

@@ -1,6 +1,7 @@
 package io.lattice.raft.log;
 
 import io.lattice.statemachine.raft.LogExtent;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.InputStream;
@@ -189,7 +190,6 @@ public final class LogRepair {
 
     static DirectoryException damaged(String what) {
         return new DirectoryException(
-                what
-                        + "; acknowledged writes may be in what is lost: empty this node's data and log directories, and it rejoins with the other nodes' copy");
+                what + "; acknowledged writes may be in what is lost. " + DamagedFile.PROCEDURE);
     }
 }

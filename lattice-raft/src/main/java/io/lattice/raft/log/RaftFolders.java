@@ -10,7 +10,6 @@ import java.util.UUID;
 /// Locates, moves and cleans up the folders in which Ratis keeps one Raft group's log. Used while
 /// Ratis does not have the log open, except for the fsync of a log that Ratis has just created.
 public final class RaftFolders {
-    private static final String PROMISES = "raft-meta";
     private static final String FIRST_SEGMENT = "log_inprogress_0";
 
     private final Path wal;
@@ -28,7 +27,7 @@ public final class RaftFolders {
 
     /// Returns whether a log exists, even an empty one. If it does, this node may have voted.
     public boolean hasLog() throws IOException {
-        return FileTrees.exists(log().resolve(PROMISES));
+        return FileTrees.exists(log().resolve(TermFile.NAME));
     }
 
     /// Returns whether a configuration is stored beside the log.
@@ -40,10 +39,10 @@ public final class RaftFolders {
     /// same term and vote. The directory is created if necessary. After a crash during the move,
     /// [#discardHalfMade] leaves either the original log or the empty one.
     public void moveLog(Path directory) throws IOException {
-        Path promises = emptied().resolve(PROMISES);
+        Path promises = emptied().resolve(TermFile.NAME);
         FileTrees.delete(emptied());
         Files.createDirectory(emptied());
-        Files.copy(log().resolve(PROMISES), promises);
+        Files.copy(log().resolve(TermFile.NAME), promises);
         FileTrees.sync(promises);
         FileTrees.sync(emptied());
         FileTrees.sync(group);
@@ -74,7 +73,7 @@ public final class RaftFolders {
     /// existing log. A crash leaves either that log or a folder for [#discardHalfMade].
     public void createInTerm(long term) throws IOException {
         FileTrees.createDirectories(log());
-        FileTrees.replace(log().resolve(PROMISES), "term=" + term + "\nvotedFor=\n");
+        new TermFile(log()).create(term);
     }
 
     /// Fsyncs the folders of a log that Ratis has just created, so that it survives a power loss.
@@ -102,7 +101,7 @@ public final class RaftFolders {
                 FileTrees.sync(group);
             }
         }
-        if (made || (hasLog() && Files.size(log().resolve(PROMISES)) > 0)) {
+        if (made || (hasLog() && Files.size(log().resolve(TermFile.NAME)) > 0)) {
             return;
         }
         boolean established =

@@ -1,21 +1,20 @@
 package io.lattice.raft.log;
 
 import com.google.common.primitives.Longs;
-import io.lattice.raft.files.TextFiles;
+import io.lattice.raft.files.PropertiesFiles;
 import io.lattice.statemachine.storage.DamagedFile;
-import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Properties;
 
-/// Checks whether the term that Ratis reports has reached the file in which Ratis stores its term
-/// and vote. Not thread-safe.
+/// The file in which Ratis stores its term and vote. This class verifies it at a start, and later
+/// checks whether the term that Ratis reports has reached it. Not thread-safe.
 ///
 /// Ratis raises its term in memory before it replaces the file, and makes no promise to other nodes
 /// until the file is replaced. If the disk hangs, so does everything that needs Ratis' lock. Only
 /// this check reveals that.
 public final class TermFile {
-    private static final String NAME = "raft-meta";
+    static final String NAME = "raft-meta";
 
     private final Path file;
     private long storedTerm;
@@ -35,11 +34,11 @@ public final class TermFile {
     }
 
     private long read() throws IOException {
-        // Without a file, Ratis' term is 0, too.
-        return FileTrees.exists(file) ? term(TextFiles.properties(file)) : 0;
-    }
-
-    private long term(Properties stored) throws IOException {
+        Properties stored = PropertiesFiles.read(file);
+        if (stored == null) {
+            // Ratis' term is 0 then, too.
+            return 0;
+        }
         Long term = Longs.tryParse(stored.getProperty("term", ""));
         if (term == null || !stored.containsKey("votedFor")) {
             throw DamagedFile.refusal(
@@ -48,10 +47,19 @@ public final class TermFile {
         return term;
     }
 
-    /// Checks the file. Call this before Ratis opens the group.
+    /// Checks the file, and adds its checksum if it has none. Call this before Ratis opens the group.
     ///
     /// @throws IOException if the file is damaged
     public void verify() throws IOException {
         var _ = read();
+        PropertiesFiles.addChecksum(file);
+    }
+
+    /// Creates the file with a term in which this node has not voted.
+    void create(long term) throws IOException {
+        Properties content = new Properties();
+        content.setProperty("term", Long.toString(term));
+        content.setProperty("votedFor", "");
+        PropertiesFiles.write(file, content, null);
     }
 }

@@ -2,8 +2,8 @@ package io.lattice.raft.log;
 
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,13 +42,13 @@ public final class UnsyncedMark {
     /// @param boot the id of the machine's current boot
     public static UnsyncedMark open(Path logFolder, String boot) throws IOException {
         Path file = logFolder.resolve(NAME);
-        String found;
-        try {
-            found = Files.readString(file);
-        } catch (NoSuchFileException e) {
+        byte[] found = FileTrees.read(file);
+        if (found == null) {
             return new UnsyncedMark(file, boot, false);
         }
-        UnsyncedMark mark = new UnsyncedMark(file, boot, !found.equals(boot));
+        // A damaged marker counts as one from another boot, which is the safe side.
+        boolean lacking = !new String(found, StandardCharsets.UTF_8).equals(boot);
+        UnsyncedMark mark = new UnsyncedMark(file, boot, lacking);
         if (!mark.lacking) {
             mark.delete();
         }

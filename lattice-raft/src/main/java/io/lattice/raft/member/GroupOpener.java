@@ -80,6 +80,7 @@ public final class GroupOpener {
         this.stopping = stopping;
         this.restored = group.get().restoredState(settings);
         this.origin = new Origin(restored.origin());
+        restored.addChecksums();
     }
 
     /// Returns the name of the restored state that the group starts or has started from on this

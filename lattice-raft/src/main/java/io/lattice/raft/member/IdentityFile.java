@@ -1,11 +1,10 @@
 package io.lattice.raft.member;
 
-import io.lattice.raft.files.TextFiles;
+import io.lattice.raft.files.PropertiesFiles;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,8 +61,14 @@ record IdentityFile(List<Path> directories) {
     }
 
     static @Nullable Properties read(Path directory) throws IOException {
-        Path file = directory.resolve(NAME);
-        return FileTrees.exists(file) ? TextFiles.properties(file) : null;
+        return PropertiesFiles.read(directory.resolve(NAME));
+    }
+
+    /// Adds the checksum to the files of an earlier version.
+    void addChecksums() throws IOException {
+        for (Path directory : directories) {
+            PropertiesFiles.addChecksum(directory.resolve(NAME));
+        }
     }
 
     private static void refuseForeignFiles(Path directory) throws IOException {
@@ -88,11 +93,12 @@ record IdentityFile(List<Path> directories) {
     void write(Properties content) throws IOException {
         // A write that failed between its renames still needs its temporary file.
         finishWrite();
-        StringWriter text = new StringWriter();
-        content.store(text, "Lattice: which node these files belong to. Do not edit.");
+        byte[] text =
+                PropertiesFiles.encode(
+                        content, "Lattice: which node these files belong to. Do not edit.");
         for (Path directory : directories) {
             Path scratch = directory.resolve(SCRATCH_NAME);
-            Files.writeString(scratch, text.toString());
+            Files.write(scratch, text);
             FileTrees.sync(scratch);
             FileTrees.sync(directory);
         }

@@ -114,6 +114,7 @@ public final class RaftIdentity implements AutoCloseable {
                             .formatted(directories.get(0), data, directories.get(1), wal));
         }
         requireOurs(directories.get(0), data, settings);
+        file.addChecksums();
         return data;
     }
 

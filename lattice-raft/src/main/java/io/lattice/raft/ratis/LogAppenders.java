@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -21,6 +22,7 @@ public final class LogAppenders {
     private final Map<String, PushingAppender> newest = new ConcurrentHashMap<>();
 
     private final CommitTeller teller;
+    private final BiConsumer<String, Throwable> fatal;
 
     /// Runs whenever a follower may have stored more entries.
     private volatile Runnable stored = () -> {};
@@ -30,7 +32,9 @@ public final class LogAppenders {
     /// Creates an empty set of appenders.
     ///
     /// @param teller sends commit notifications to the followers
-    public LogAppenders(CommitTeller teller) {
+    /// @param fatal ends the process
+    public LogAppenders(CommitTeller teller, BiConsumer<String, Throwable> fatal) {
+        this.fatal = fatal;
         this.teller = teller;
     }
 
@@ -93,7 +97,8 @@ public final class LogAppenders {
                         follower,
                         teller,
                         () -> committing.run(),
-                        () -> stored.run());
+                        () -> stored.run(),
+                        fatal);
         String raftId = follower.getId().toString();
         newest.put(raftId, appender);
         return appender;

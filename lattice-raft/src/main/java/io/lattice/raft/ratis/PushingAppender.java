@@ -5,6 +5,7 @@ import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.raft.FollowerHold;
 import io.lattice.statemachine.raft.LatticeStateMachine;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import org.apache.ratis.grpc.metrics.GrpcServerMetrics;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -75,6 +77,7 @@ final class PushingAppender extends LogAppenderBase {
     private final CommitTeller teller;
     private final Runnable committing;
     private final Runnable stored;
+    private final BiConsumer<String, Throwable> fatal;
     private final GrpcServerMetrics metrics;
     private final FollowerChannels channels;
     private final AppendStream heartbeats;
@@ -117,18 +120,21 @@ final class PushingAppender extends LogAppenderBase {
     ///
     /// @param committing is called before a response may advance the commit index; must not block
     /// @param stored is called whenever the follower may have stored more; must not block
+    /// @param fatal ends the process if the log is damaged, so that another member serves the follower
     PushingAppender(
             RaftServer.Division server,
             LeaderState state,
             FollowerInfo info,
             CommitTeller teller,
             Runnable committing,
-            Runnable stored) {
+            Runnable stored,
+            BiConsumer<String, Throwable> fatal) {
         super(server, state, info);
         this.follower = info.getId().toString();
         this.teller = teller;
         this.committing = committing;
         this.stored = stored;
+        this.fatal = fatal;
         this.metrics = new GrpcServerMetrics(server.getMemberId().toString());
         this.channels =
                 new FollowerChannels(((DurableVoteRpc) getServerRpc()).channels(), info.getId());
@@ -408,7 +414,10 @@ final class PushingAppender extends LogAppenderBase {
             }
             return batch;
         } catch (IOException e) {
-            if (!unreadable && first >= getRaftLog().getStartIndex()) {
+            // A file is truncated only after its node has stopped leading.
+            if (!(e instanceof FileNotFoundException) && isRunning()) {
+                fatal.accept("the Raft log can't be read for a follower", e);
+            } else if (!unreadable && first >= getRaftLog().getStartIndex()) {
                 LOG.error("entry {} can't be read from the log for {}", first, follower, e);
             }
             unreadable = true;

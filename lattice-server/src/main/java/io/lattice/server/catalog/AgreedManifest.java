@@ -79,6 +79,7 @@ public final class AgreedManifest implements ManifestSource {
                             .formatted(nodeId, paths.walDir(), paths.dataDir());
             throw new IOException(message, DirectoryException.ofRemovedNode(message));
         }
+        file.addChecksum();
         known.ifPresent(it -> warnOfLoneNode(configured, it.members()));
         return new AgreedManifest(nodeId, configured, file, known);
     }

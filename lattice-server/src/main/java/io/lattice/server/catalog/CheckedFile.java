@@ -32,10 +32,7 @@ record CheckedFile<M extends Message>(Path file, Parser<M> parser) {
     }
 
     void write(M message) throws IOException {
-        FileTrees.replace(
-                file,
-                withHash(message.toByteString()).toByteArray(),
-                file.resolveSibling(file.getFileName() + ".tmp"));
+        FileTrees.replace(file, withHash(message.toByteString()).toByteArray());
     }
 
     private static ByteString withHash(ByteString content) {

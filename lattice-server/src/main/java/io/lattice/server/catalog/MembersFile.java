@@ -1,10 +1,8 @@
 package io.lattice.server.catalog;
 
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.raft.files.TextFiles;
-import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.raft.files.PropertiesFiles;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,10 +37,10 @@ public record MembersFile(Path directory) {
     /// Returns the last written content, or empty if the membership has never changed.
     Optional<Known> read() throws IOException {
         Path file = directory.resolve(NAME);
-        if (!FileTrees.exists(file)) {
+        Properties stored = PropertiesFiles.read(file);
+        if (stored == null) {
             return Optional.empty();
         }
-        Properties stored = TextFiles.properties(file);
         long index = index(file, stored);
         boolean leaving = stored.remove(LEAVING) != null;
         List<Manifest.Replica> voters = new ArrayList<>();
@@ -86,8 +84,14 @@ public record MembersFile(Path directory) {
         members.voters().forEach(it -> content.setProperty(it.nodeId(), VOTER + it.raftAddress()));
         members.listeners()
                 .forEach(it -> content.setProperty(it.nodeId(), LISTENER + it.raftAddress()));
-        StringWriter text = new StringWriter();
-        content.store(text, "Lattice: the members as this node last knew them. Do not edit.");
-        FileTrees.replace(directory.resolve(NAME), text.toString());
+        PropertiesFiles.write(
+                directory.resolve(NAME),
+                content,
+                "Lattice: the members as this node last knew them. Do not edit.");
+    }
+
+    /// Adds the checksum to the file of an earlier version.
+    void addChecksum() throws IOException {
+        PropertiesFiles.addChecksum(directory.resolve(NAME));
     }
 }

@@ -8,7 +8,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -32,16 +31,17 @@ public final class DataFolder {
     private static final String LOG_BESIDE_ETCD = "lattice";
 
     private static final String NOTE_START = "This is not an etcd database";
+    private static final String NOTE_REASON = "This member runs Lattice";
 
     /// The note is not empty, because etcd would take an empty file for a new database.
     private static final String NOTE =
-            NOTE_START
-                    + """
-                    , and a copy of it is not a backup.
-                    This member runs Lattice, which keeps its data in ../data and its log in ../wal.
-                    To make a backup, run: etcdctl snapshot save FILE
-                    In place of etcdutl defrag and hashkv, run: etcdctl defrag, etcdctl endpoint hashkv
-                    """;
+            """
+            %s, and a copy of it is not a backup.
+            %s, which keeps its data in ../data and its log in ../wal.
+            To make a backup, run: etcdctl snapshot save FILE
+            In place of etcdutl defrag and hashkv, run: etcdctl defrag, etcdctl endpoint hashkv
+            """
+                    .formatted(NOTE_START, NOTE_REASON);
 
     private DataFolder() {}
 
@@ -72,9 +72,10 @@ public final class DataFolder {
         if (!Files.isRegularFile(database)) {
             return EtcdDirectory.hasLog(folder.resolve(MEMBER).resolve(LOG));
         }
-        byte[] note = NOTE_START.getBytes(StandardCharsets.UTF_8);
         try (InputStream in = Files.newInputStream(database)) {
-            return !Arrays.equals(in.readNBytes(note.length), note);
+            // Either sentence identifies the note, so a flipped bit does not make it a database.
+            String start = new String(in.readNBytes(NOTE.length()), StandardCharsets.ISO_8859_1);
+            return !start.startsWith(NOTE_START) && !start.contains(NOTE_REASON);
         }
     }
 

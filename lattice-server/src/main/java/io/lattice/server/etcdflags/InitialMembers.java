@@ -8,23 +8,24 @@ import io.lattice.statemachine.backup.EtcdDirectory;
 import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.UnfinishedRestore;
+import io.lattice.statemachine.storage.BlankChecksum;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// The initial member list and cluster token of a member, which are saved in files in its data
 /// directory. etcd reads the `--initial-cluster` options only when a member has no data, so later
 /// starts may omit them or pass different values. The saved files let Lattice accept such starts
-/// too.
+/// too. [MemberListCodec] and [BlankChecksum] give their forms.
 public final class InitialMembers {
     private static final Logger LOG = LoggerFactory.getLogger(InitialMembers.class);
 
@@ -70,7 +71,9 @@ public final class InitialMembers {
         try {
             return ofLattice(folder, RaftHost.nodeOf(DataFolder.store(folder)));
         } catch (IOException e) {
-            throw OptionException.of("--data-dir: found %s, which can't be read".formatted(e));
+            // Only a plain IOException has a message that is clear by itself.
+            throw OptionException.of(
+                    "--data-dir: " + (e.getClass() == IOException.class ? e.getMessage() : e));
         }
     }
 
@@ -100,17 +103,17 @@ public final class InitialMembers {
 
     /// Loads the members and token that were saved with Lattice's data or with a restored snapshot.
     private static InitialMembers ofLattice(Path folder, Optional<String> owner)
-            throws OptionException {
+            throws OptionException, IOException {
         Path arrived = folder.resolve(RestoredState.FOLDER);
         boolean restored =
-                Files.exists(arrived)
-                        || Files.exists(DataFolder.store(folder).resolve(RestoredState.FOLDER));
-        Path place = Files.exists(arrived) ? arrived : DataFolder.home(folder);
+                FileTrees.exists(arrived)
+                        || FileTrees.exists(DataFolder.store(folder).resolve(RestoredState.FOLDER));
+        Path place = FileTrees.exists(arrived) ? arrived : DataFolder.home(folder);
         Map<String, MemberUrl> members = new LinkedHashMap<>();
         String token = "";
         if (restored || owner.isPresent()) {
-            members.putAll(read(lines(place.resolve(MEMBERS))));
-            token = String.join("", lines(place.resolve(TOKEN)));
+            members.putAll(read(storedMembers(place.resolve(MEMBERS))));
+            token = storedToken(place.resolve(TOKEN));
         }
         return new InitialMembers(folder, members, token, restored, owner);
     }
@@ -126,14 +129,18 @@ public final class InitialMembers {
         return members;
     }
 
-    private static List<String> lines(Path file) throws OptionException {
-        try {
-            return Files.exists(file)
-                    ? TextFiles.read(file, StandardCharsets.UTF_8).lines().toList()
-                    : List.of();
-        } catch (IOException e) {
-            throw OptionException.of("%s can't be read: %s".formatted(file, e));
+    private static List<String> storedMembers(Path file) throws IOException {
+        byte[] content = FileTrees.read(file);
+        return content == null ? List.of() : MemberListCodec.decode(file, content);
+    }
+
+    private static String storedToken(Path file) throws IOException {
+        byte[] content = FileTrees.read(file);
+        if (content == null) {
+            return "";
         }
+        String text = TextFiles.decode(BlankChecksum.decode(file, content), StandardCharsets.UTF_8);
+        return String.join("", text.lines().toList());
     }
 
     Map<String, MemberUrl> members() {
@@ -162,8 +169,8 @@ public final class InitialMembers {
     /// @param members the members, each as NAME=URL
     /// @param token the cluster token; empty to let the first start determine it
     public static void leave(Path folder, List<String> members, String token) throws IOException {
-        Files.write(folder.resolve(MEMBERS), members);
-        Files.writeString(folder.resolve(TOKEN), token);
+        Files.write(folder.resolve(MEMBERS), MemberListCodec.encode(members));
+        Files.write(folder.resolve(TOKEN), BlankChecksum.encode(token));
     }
 
     /// Moves the output of `lattice snapshot restore` into the member's store, and saves the members
@@ -176,8 +183,9 @@ public final class InitialMembers {
         }
         DataFolder.mark(folder);
         for (String name : List.of(MEMBERS, TOKEN)) {
-            if (Files.exists(restored.resolve(name))) {
-                write(DataFolder.home(folder), name, Files.readString(restored.resolve(name)));
+            byte[] content = FileTrees.read(restored.resolve(name));
+            if (content != null) {
+                write(DataFolder.home(folder), name, content);
             }
         }
         RestoredState.moveInto(folder, DataFolder.store(folder), SeenNames.FILE);
@@ -206,22 +214,23 @@ public final class InitialMembers {
         write(
                 home,
                 MEMBERS,
-                members.entrySet().stream()
-                        .map(member -> member.getKey() + "=" + member.getValue() + "\n")
-                        .collect(Collectors.joining()));
-        write(home, TOKEN, savedToken);
+                MemberListCodec.encode(
+                        members.entrySet().stream()
+                                .map(member -> member.getKey() + "=" + member.getValue())
+                                .toList()));
+        write(home, TOKEN, BlankChecksum.encode(savedToken));
     }
 
     /// Saves only the name of the cluster that a member without data is joining. If the member
     /// exits before it serves, it may already hold data of that cluster.
     public void keepCluster(String cluster) throws IOException {
         DataFolder.mark(folder);
-        write(DataFolder.home(folder), TOKEN, cluster);
+        write(DataFolder.home(folder), TOKEN, BlankChecksum.encode(cluster));
     }
 
-    private static void write(Path home, String name, String content) throws IOException {
+    private static void write(Path home, String name, byte[] content) throws IOException {
         Path file = home.resolve(name);
-        if (!Files.exists(file) || !Files.readString(file).equals(content)) {
+        if (!Arrays.equals(FileTrees.read(file), content)) {
             FileTrees.createPrivateDirectory(home);
             FileTrees.replace(file, content);
         }

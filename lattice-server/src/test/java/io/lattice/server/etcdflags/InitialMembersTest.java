@@ -3,6 +3,7 @@ package io.lattice.server.etcdflags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lattice.raft.BitFlips;
 import io.lattice.server.config.InitialState;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +81,32 @@ class InitialMembersTest {
 
         assertThat(cluster.initialState()).isEqualTo(InitialState.NEW);
         assertThat(cluster.name()).isEqualTo("first");
+    }
+
+    @Test
+    void theSavedMembersAndTokenGainChecksums() throws Exception {
+        Path folder = Files.createDirectories(directory.resolve("m.etcd"));
+        begun(folder, "m1", "m1=http://127.0.0.1:1\nm2=http://127.0.0.1:2\n");
+        InitialMembers before = InitialMembers.kept(folder, Optional.empty());
+
+        before.keep("first");
+
+        InitialMembers after = InitialMembers.kept(folder, Optional.empty());
+        assertThat(after.members()).isEqualTo(before.members());
+        assertThat(after.token()).isEqualTo("first");
+        for (String name : List.of(InitialMembers.MEMBERS, InitialMembers.TOKEN)) {
+            BitFlips.assertEachIsRefused(
+                    folder.resolve(name), () -> InitialMembers.kept(folder, Optional.empty()));
+        }
+    }
+
+    @Test
+    void aDamagedNoteIsNoDatabaseOfEtcd() throws Exception {
+        DataFolder.mark(directory);
+
+        BitFlips.forEach(
+                directory.resolve("member/snap/db"),
+                bit -> assertThat(DataFolder.isOfEtcd(directory)).as("bit %d", bit).isFalse());
     }
 
     private static void begun(Path folder, String name, String members) throws IOException {

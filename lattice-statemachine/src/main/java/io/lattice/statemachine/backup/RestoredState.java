@@ -3,6 +3,7 @@ package io.lattice.statemachine.backup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.StoreMetadata;
+import io.lattice.statemachine.storage.BlankChecksum;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.KeyCodec;
@@ -35,7 +36,7 @@ import java.util.stream.Stream;
 ///                        snapshot with the same options
 ///     restored/TERM      the last term of the etcd member from which the state was taken over
 ///
-/// Only one thread at a time may use an instance.
+/// Both files have a [BlankChecksum]. Only one thread at a time may use an instance.
 public final class RestoredState {
     /// The folder in the data directory where the restored state waits.
     public static final String FOLDER = "restored";
@@ -144,7 +145,9 @@ public final class RestoredState {
                 dataDirectory.resolve(FOLDER),
                 origin,
                 database -> {
-                    Files.writeString(database.resolveSibling(TERM), Long.toString(term));
+                    Files.write(
+                            database.resolveSibling(TERM),
+                            BlankChecksum.encode(Long.toString(term)));
                     return maker.make(database);
                 });
     }
@@ -165,7 +168,7 @@ public final class RestoredState {
         boolean done = false;
         try {
             T made = maker.make(unfinished.resolve(DATABASE));
-            Files.writeString(unfinished.resolve(ORIGIN), origin.apply(made));
+            Files.write(unfinished.resolve(ORIGIN), BlankChecksum.encode(origin.apply(made)));
             FileTrees.syncAll(unfinished);
             Files.move(unfinished, waiting);
             FileTrees.sync(folderOf(waiting));
@@ -220,9 +223,6 @@ public final class RestoredState {
 
     /// Returns the folders that a finished restore has left in a directory. The first group's is the last.
     public static List<Path> foldersIn(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
         return FileTrees.list(directory).stream()
                 .filter(entry -> isFolderOfRestore(String.valueOf(entry.getFileName())))
                 .sorted(Comparator.reverseOrder())
@@ -239,7 +239,7 @@ public final class RestoredState {
         if (output.isEmpty()) {
             return;
         }
-        if (Files.exists(directory.resolve(companion))) {
+        if (FileTrees.exists(directory.resolve(companion))) {
             output.addFirst(directory.resolve(companion));
         }
         FileTrees.createPrivateDirectory(dataDirectory);
@@ -278,7 +278,7 @@ public final class RestoredState {
 
     /// Replaces the identifier of the waiting state.
     public void rename(String origin) throws IOException {
-        FileTrees.replace(waiting.resolve(ORIGIN), origin);
+        FileTrees.replace(waiting.resolve(ORIGIN), BlankChecksum.encode(origin));
     }
 
     /// Returns the directory of the waiting state's store.
@@ -298,17 +298,35 @@ public final class RestoredState {
         }
     }
 
+    /// Adds the checksums to the files of an earlier version.
+    public void addChecksums() throws IOException {
+        for (String name : List.of(ORIGIN, TERM)) {
+            Path file = file(name);
+            byte[] content = FileTrees.read(file);
+            if (content != null && !BlankChecksum.isPresent(content)) {
+                FileTrees.replace(file, BlankChecksum.encode(read(name).orElseThrow()));
+            }
+        }
+    }
+
+    private Path file(String name) throws IOException {
+        return (FileTrees.exists(waiting) ? waiting : group).resolve(name);
+    }
+
     private Optional<String> read(String name) throws IOException {
-        Path file = (isWaiting() ? waiting : group).resolve(name);
-        return Files.exists(file)
-                ? Optional.of(Files.readString(file, StandardCharsets.UTF_8).strip())
-                : Optional.empty();
+        Path file = file(name);
+        byte[] content = FileTrees.read(file);
+        return content == null
+                ? Optional.empty()
+                : Optional.of(
+                        new String(BlankChecksum.decode(file, content), StandardCharsets.UTF_8)
+                                .strip());
     }
 
     /// Moves the waiting state, if there is one, to the group's folder. Call this before the group
     /// has a Raft log.
     public void take() throws IOException {
-        if (Files.exists(waiting)) {
+        if (FileTrees.exists(waiting)) {
             FileTrees.createDirectories(folderOf(group));
             Files.move(waiting, group);
             FileTrees.sync(folderOf(group));
@@ -327,7 +345,7 @@ public final class RestoredState {
     /// Undoes a [#take] that was followed by a crash, for a node that joins the group instead of
     /// founding it. Call this before the group has a Raft log.
     public void putBack() throws IOException {
-        if (Files.exists(group.resolve(ORIGIN)) && !isWaiting()) {
+        if (FileTrees.exists(group.resolve(ORIGIN)) && !isWaiting()) {
             Files.move(group, waiting);
             FileTrees.sync(folderOf(group));
             FileTrees.sync(folderOf(waiting));

@@ -1,7 +1,5 @@
 package io.lattice.statemachine.raft;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,25 +33,19 @@ public record CommittedConfiguration(Path logFolder) {
     /// still has that entry.
     private static @Nullable LogEntryProto read(Path file) throws IOException {
         byte[] content = FileTrees.read(file);
-        if (content == null || content.length == 0) {
-            return null;
-        }
-        try {
-            LogEntryProto entry = LogEntryProto.parseFrom(content);
-            if (entry.hasConfigurationEntry()) {
-                return entry;
-            }
-            throw DamagedFile.refusal(file, "it holds no configuration");
-        } catch (InvalidProtocolBufferException e) {
-            throw DamagedFile.refusal(file, e.toString());
-        }
+        return content == null || content.length == 0
+                ? null
+                : ConfigurationCodec.decode(file, content);
     }
 
-    /// Checks the file. Call this before Ratis opens the group.
+    /// Checks the file, and adds its checksum if it has none. Call this before Ratis opens the group.
     ///
     /// @throws IOException if the file is damaged
     public void verify() throws IOException {
-        var _ = read(file());
+        LogEntryProto entry = read(file());
+        if (entry != null && Files.size(file()) == entry.getSerializedSize()) {
+            store(entry);
+        }
     }
 
     /// Returns the configuration to send with a snapshot. It is committed, but may be later than the snapshot. The follower
@@ -90,7 +82,7 @@ public record CommittedConfiguration(Path logFolder) {
 
     /// Makes a configuration durable. A failure leaves the former one.
     void store(LogEntryProto entry) throws IOException {
-        FileTrees.replace(file(), entry.toByteArray(), logFolder.resolve("raft-meta.conf.tmp"));
+        FileTrees.replace(file(), ConfigurationCodec.encode(entry));
     }
 
     /// Takes the configuration out of a received snapshot, if there is one. After a crash, call this before Ratis opens

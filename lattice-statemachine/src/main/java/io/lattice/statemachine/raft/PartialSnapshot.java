@@ -141,7 +141,7 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
         FileTrees.sync(
                 Files.write(
                         folder.resolve(CommittedConfiguration.RECEIVED),
-                        configuration.toByteArray()));
+                        ConfigurationCodec.encode(configuration)));
         FileTrees.sync(files());
         FileTrees.sync(folder);
     }

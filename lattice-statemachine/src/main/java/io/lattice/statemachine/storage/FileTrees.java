@@ -56,8 +56,12 @@ public final class FileTrees {
 
     /// Replaces a file atomically and durably. A crash leaves either the old or the given content.
     public static void replace(Path file, String content) throws IOException {
-        Path scratch = file.resolveSibling(file.getFileName() + ".tmp");
-        replace(file, content.getBytes(StandardCharsets.UTF_8), scratch);
+        replace(file, content.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /// Replaces a file like [#replace(Path, String)].
+    public static void replace(Path file, byte[] content) throws IOException {
+        replace(file, content, file.resolveSibling(file.getFileName() + ".tmp"));
     }
 
     /// Replaces a file atomically and durably, through the given temporary file in the same folder.

@@ -2,6 +2,9 @@ package io.lattice.statemachine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.primitives.Longs;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,12 +20,12 @@ class CommitMarkTest {
         file = folder.resolve("committed");
     }
 
-    private CommitMark open(long lastIndex) {
+    private CommitMark open(long lastIndex) throws IOException {
         return Objects.requireNonNull(CommitMark.open(file, lastIndex));
     }
 
     @Test
-    void theNextProcessFindsWhatWasNotedLast() {
+    void theNextProcessFindsWhatWasNotedLast() throws IOException {
         try (CommitMark first = open(-1)) {
             assertThat(first.found()).isEqualTo(-1);
             first.advance(0);
@@ -36,7 +39,7 @@ class CommitMarkTest {
     }
 
     @Test
-    void aReplayTakesNothingBack() {
+    void aReplayTakesNothingBack() throws IOException {
         try (CommitMark first = open(-1)) {
             first.advance(41);
         }
@@ -50,7 +53,7 @@ class CommitMarkTest {
     }
 
     @Test
-    void theMarkOfALongerLogCountsForNothing() {
+    void theMarkOfALongerLogCountsForNothing() throws IOException {
         try (CommitMark first = open(-1)) {
             first.advance(41);
         }
@@ -66,7 +69,7 @@ class CommitMarkTest {
 
     /// What is there then may never be committed.
     @Test
-    void itCountsForNothingEitherWhenTheLogIsAsLongAgain() {
+    void itCountsForNothingEitherWhenTheLogIsAsLongAgain() throws IOException {
         try (CommitMark first = open(-1)) {
             first.advance(41);
         }
@@ -75,5 +78,34 @@ class CommitMarkTest {
         try (CommitMark next = open(41)) {
             assertThat(next.found()).isEqualTo(-1);
         }
+    }
+
+    @Test
+    void aFlippedBitNeverCommitsAnEntry() throws Exception {
+        try (CommitMark first = open(-1)) {
+            first.advance(41);
+        }
+        byte[] whole = Files.readAllBytes(file);
+
+        for (int bit = 0; bit < whole.length * Byte.SIZE; bit++) {
+            byte[] flipped = whole.clone();
+            flipped[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
+            Files.write(file, flipped);
+            try (CommitMark next = open(Long.MAX_VALUE)) {
+                assertThat(next.found()).as("bit %d", bit).isBetween(-1L, 41L);
+            }
+        }
+    }
+
+    @Test
+    void theOnlyValueOfAnEarlierVersionCountsAndStaysInItsPlace() throws IOException {
+        Files.write(file, Longs.toByteArray(42));
+
+        try (CommitMark mark = open(50)) {
+            assertThat(mark.found()).isEqualTo(41);
+            mark.advance(45);
+        }
+
+        assertThat(Longs.fromByteArray(Files.readAllBytes(file))).isEqualTo(46);
     }
 }

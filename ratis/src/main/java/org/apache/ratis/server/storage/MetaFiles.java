@@ -12,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.util.AtomicFileOutputStream;
+import org.apache.ratis.util.ChecksumComment;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// configuration file `raft-meta.conf`.
 ///
 /// After a failed write, Ratis 3.3.0 renames the incomplete temporary file over the good one. It
-/// also treats a configuration file that it cannot read as absent.
+/// also treats a configuration file that it cannot read as absent. Lattice verifies the checksums of
+/// both files before Ratis opens the group.
 @NullMarked
 final class MetaFiles {
     private MetaFiles() {}
@@ -33,7 +35,7 @@ final class MetaFiles {
         StringWriter text = new StringWriter();
         content.store(text, null);
         try {
-            replace(file, text.toString().getBytes(StandardCharsets.UTF_8));
+            replace(file, ChecksumComment.add(text.toString().getBytes(StandardCharsets.UTF_8)));
         } catch (IOException e) {
             throw new IOException(file + " can't be written: " + e, e);
         }

@@ -21,7 +21,8 @@ public final class LogReader {
     ///
     /// @param bytesMin no further entry is read once the entries have this size
     /// @return no entries if the log doesn't contain `first`
-    /// @throws IOException if the file is damaged, or has just been purged
+    /// @throws java.io.FileNotFoundException if the file cannot be opened, for example after a purge
+    /// @throws IOException if the file is damaged, or is being truncated
     public static List<LogEntryProto> read(RaftLog log, long first, int entriesMax, int bytesMin)
             throws IOException {
         LogSegment segment = ((SegmentedRaftLog) log).getRaftLogCache().getSegment(first);

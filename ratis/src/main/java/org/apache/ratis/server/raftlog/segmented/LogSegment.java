@@ -3,6 +3,7 @@ package org.apache.ratis.server.raftlog.segmented;
 import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -147,18 +148,35 @@ public final class LogSegment {
             throws IOException {
         Preconditions.assertSame(CorruptionPolicy.EXCEPTION, policy, "corruption policy");
         int count = 0;
+        long end = SegmentedRaftLogFormat.getHeaderLength();
         try (var in = new SegmentedRaftLogInputStream(path, name, entryMax, metrics)) {
             for (LogEntryProto entry = in.nextEntry(); entry != null; entry = in.nextEntry()) {
-                long expected = name.getStartIndex() + count++;
+                long expected = name.getStartIndex() + count;
                 if (entry.getIndex() != expected) {
-                    throw new IOException(
-                            "%s has entry %d in the place of entry %d"
-                                    .formatted(path, entry.getIndex(), expected));
+                    throw new IOException("entry %d is in its place".formatted(entry.getIndex()));
                 }
                 sink.accept(entry);
+                count++;
+                end += SegmentFile.storedBytes(entry.getSerializedSize());
             }
+            if (!name.isOpen() && name.getStartIndex() + count <= name.getEndIndex()) {
+                requireNoRecordAt(path, end);
+            }
+        } catch (IOException e) {
+            throw SegmentFile.unreadable(path, name.getStartIndex() + count, e);
         }
         return count;
+    }
+
+    /// A closed segment ends before its name says if the process died during a truncation. Ratis' reader also ends,
+    /// without an error, at a record whose damaged length reaches beyond the file.
+    private static void requireNoRecordAt(File path, long offset) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path, "r")) {
+            file.seek(offset);
+            if (file.read() > 0) {
+                throw new IOException("its length reaches beyond the file");
+            }
+        }
     }
 
     static long getEntrySize(LogEntryProto entry, Op op) {

@@ -97,23 +97,37 @@ final class SegmentFile {
 
     /// Returns the offset of an entry that has been written.
     long offsetOf(long index) throws IOException {
-        try (DataInputStream in = open()) {
+        DataInputStream in = open();
+        try (in) {
             return skipTo(in, index);
+        } catch (IOException e) {
+            throw unreadable(names.getLast(), index, e);
         }
     }
 
     /// Reads entries that have been written, up to `last` or until they have `bytesMin` bytes.
     List<LogEntryProto> read(long first, long last, int bytesMin) throws IOException {
         List<LogEntryProto> entries = new ArrayList<>();
-        try (DataInputStream in = open()) {
+        DataInputStream in = open();
+        try (in) {
             skipTo(in, first);
             long read = 0;
             for (long index = first; index <= last && read < bytesMin; index++) {
                 entries.add(readEntry(in, index));
                 read += entries.getLast().getSerializedSize();
             }
+        } catch (IOException e) {
+            throw unreadable(names.getLast(), first + entries.size(), e);
         }
         return entries;
+    }
+
+    /// Returns the exception that names a file, an entry that cannot be read from it, and the procedure.
+    static IOException unreadable(File file, long index, IOException cause) {
+        return new IOException(
+                "%s is damaged, or its disk fails: entry %d can't be read (%s). If the other members have a majority, move this node's data and log directories aside, and it rejoins with their copy. Otherwise follow \"A damaged file\" in docs/troubleshooting.md"
+                        .formatted(file, index, cause),
+                cause);
     }
 
     /// Tries the names in the order of the renames, so that a concurrent one cannot hide the file.
@@ -177,7 +191,7 @@ final class SegmentFile {
         return stored;
     }
 
-    private IOException damaged(long index) {
-        return new IOException("entry %d of %s is damaged".formatted(index, names.getLast()));
+    private static IOException damaged(long index) {
+        return new IOException("the record of entry %d is damaged".formatted(index));
     }
 }
