@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.audit.RequestIds;
+import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.security.DevCertificates;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -43,7 +44,7 @@ class AuditedConnectionTest {
     void bothProtocolsNameTheCertificatesOwner() throws Exception {
         DevCertificates ca = PortFixture.authority(directory);
         TlsFiles client = ca.createClient("auditor");
-        AuditLog audit = new AuditLog(true, new RequestIds(), (_, _) -> "acme", (_, _) -> false);
+        AuditLog audit = new AuditLog(true, new RequestIds(), (_, _) -> "acme", (_, _) -> false, CallLoop::direct);
         try (PortFixture fixture =
                 PortFixture.behind(ca.createServer("n1", "n1", "localhost"), audit)) {
             fixture.grpc(client, true).range(RangeRequest.getDefaultInstance());

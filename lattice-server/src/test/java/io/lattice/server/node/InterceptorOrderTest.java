@@ -14,8 +14,12 @@ import io.grpc.Status;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.routing.GroupServices;
 import io.lattice.raft.member.FreePorts;
+import io.netty.util.concurrent.DefaultEventExecutor;
+import io.netty.util.concurrent.EventExecutor;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +39,9 @@ final class InterceptorOrderTest {
                     + " LearnerCalls ClientApiVersion RequireLeader AuthGate TenantFence FollowedUsers";
     private static final String OF_DATA = OF_GROUP + " ArrivingTenants CorruptMember SpaceGate";
 
+    /// Calls start on an event loop.
+    private static final EventExecutor LOOP = new DefaultEventExecutor();
+
     private static LatticeNode node;
 
     @BeforeAll
@@ -52,6 +59,7 @@ final class InterceptorOrderTest {
     @AfterAll
     static void stop() {
         node.stop();
+        LOOP.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
 
     static Stream<Arguments> methods() {
@@ -67,10 +75,12 @@ final class InterceptorOrderTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("methods")
-    void aCallPassesTheInterceptorsInOrder(String method, String expected) {
+    void aCallPassesTheInterceptorsInOrder(String method, String expected) throws Exception {
         GroupServices group = node.parts().groups().methods(StandaloneManifest.GROUP);
 
-        assertThat(interceptorsOf(group.methods().get(method))).isEqualTo(expected);
+        Future<String> passed = LOOP.submit(() -> interceptorsOf(group.methods().get(method)));
+
+        assertThat(passed.get()).isEqualTo(expected);
     }
 
     private static <Q, A> String interceptorsOf(ServerMethodDefinition<Q, A> method) {
