@@ -14,6 +14,7 @@ import io.lattice.statemachine.mvcc.HeaderCache;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.QuotaSize;
@@ -27,6 +28,8 @@ import io.lattice.statemachine.watch.WatchHub;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -213,7 +216,11 @@ public final class StateStore implements AutoCloseable {
     }
 
     private void requireInOrder(LogPosition position) {
-        Throwable earlier = failure != null ? failure : compactor.failure();
+        Throwable earlier = failure;
+        // History that damage keeps from being deleted only takes space.
+        if (earlier == null && !(compactor.failure() instanceof DamagedFileException)) {
+            earlier = compactor.failure();
+        }
         if (earlier == null) {
             earlier = counts.failure();
         }
@@ -314,6 +321,38 @@ public final class StateStore implements AutoCloseable {
         try (RocksStore copy = RocksStore.openReadOnly(target, options)) {
             StoreMetadata held = StoreMetadata.load(copy);
             return new LogPosition(held.term(), held.index());
+        } catch (DamagedFileException e) {
+            // The copy is temporary, so the original is named if it has the damage too.
+            store.verify(_ -> {});
+            throw e;
+        }
+    }
+
+    /// Sets the listener for failed reads and damage. See [RocksStore#reportFailuresTo].
+    public void reportFailuresTo(Consumer<StorageException> listener) {
+        store.reportFailuresTo(listener);
+    }
+
+    /// Verifies the checksums of the store's files. See [RocksStore#verify]. Any thread may call
+    /// this.
+    ///
+    /// @throws StoreUnavailableException if the store is closed meanwhile
+    public void verify(LongConsumer verified) {
+        try {
+            store.verify(bytes -> {
+                requireOpen();
+                verified.accept(bytes);
+            });
+        } catch (StorageException e) {
+            // The files of a closed store may have been moved or replaced.
+            requireOpen();
+            throw e;
+        }
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new StoreUnavailableException("the store is closed");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.lattice.statemachine.count;
 
 import io.lattice.statemachine.storage.Cursor;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.RocksStore;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Maintains the number of live keys in a store, per block of adjacent keys, as log entries are
 /// applied. The counts let a range be counted without scanning all of its keys.
@@ -27,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// one lock covers both steps: writing to the store together with updating the counts, and taking
 /// the snapshot.
 public final class KeyCounts implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyCounts.class);
+
     /// A block with more keys than this is split. The limit is four times a block's initial size,
     /// so that each key is scanned about once.
     static final int CROWDED_KEYS = 4 * CountTree.BLOCK_KEYS;
@@ -161,7 +166,8 @@ public final class KeyCounts implements AutoCloseable {
     }
 
     /// Returns the exception that ended the counting thread, or null. If that thread cannot read
-    /// the store, other threads cannot trust it either.
+    /// the store, other threads cannot trust it either. A damaged file is no such failure, because
+    /// each read detects it.
     public @Nullable Throwable failure() {
         return failure;
     }
@@ -208,6 +214,12 @@ public final class KeyCounts implements AutoCloseable {
                     next.snapshot.release();
                 }
                 next = awaitPiece();
+            }
+        } catch (DamagedFileException e) {
+            // The counts stay exact or unknown, and no other thread is started.
+            LOG.warn("the keys are no longer counted, because {} is damaged", e.file());
+            synchronized (lock) {
+                piece = null;
             }
         } catch (RuntimeException | Error e) {
             failure = e;

@@ -141,7 +141,7 @@ public final class Compactor implements AutoCloseable {
 
     /// Returns the exception that ended the background thread, or null. The apply thread checks
     /// this before each entry and ends the process, because a store that fails for one thread
-    /// cannot be trusted by another.
+    /// cannot be trusted by another. A damaged file is the exception, because each read detects it.
     public @Nullable Throwable failure() {
         return failure;
     }

@@ -1,12 +1,17 @@
 package io.lattice.statemachine.raft;
 
 import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.mvcc.StoreMetadata;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.RocksStore;
+import io.lattice.statemachine.storage.StoreOptions;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 ///     snapshots/checkpoint-T-I/     complete checkpoints, by term and index of their last entry
 ///     tmp/                          a checkpoint being made, and a [PartialSnapshot]
 ///     committed                     the [CommitMark]
+///     damaged                       the marker of [StoreDamage]
 ///
 /// Ratis replaces the whole `snapshots` folder by a rename when it installs a leader's snapshot, so
 /// no live data is kept there. The description of the latest checkpoint is cached in memory,
@@ -77,7 +83,7 @@ final class CheckpointStorage implements StateMachineStorage {
 
     CheckpointStorage(Path root) {
         this.root = root;
-        this.receiver = new SnapshotReceiver(tmp());
+        this.receiver = new SnapshotReceiver(tmp(), Checkpoint::verify);
     }
 
     SnapshotReceiver receiver() {
@@ -95,6 +101,10 @@ final class CheckpointStorage implements StateMachineStorage {
 
     Path commitMark() {
         return root.resolve("committed");
+    }
+
+    Path damageMarker() {
+        return root.resolve("damaged");
     }
 
     private Path databaseNew() {
@@ -209,6 +219,16 @@ final class CheckpointStorage implements StateMachineStorage {
         return Checkpoint.allIn(snapshots());
     }
 
+    /// Returns the checkpoint that ends with an entry, whether or not it exists.
+    Checkpoint checkpointAt(TermIndex last) {
+        return Checkpoint.in(snapshots(), last);
+    }
+
+    /// Returns whether a checkpoint exists. Waits for a deletion that is in progress.
+    synchronized boolean has(Checkpoint checkpoint) {
+        return Files.isDirectory(checkpoint.path());
+    }
+
     /// Returns a certain checkpoint if it exists, and otherwise the newest one.
     synchronized SnapshotInfo find(@Nullable TermIndex preferred) throws IOException {
         for (Checkpoint checkpoint : list()) {
@@ -246,6 +266,32 @@ final class CheckpointStorage implements StateMachineStorage {
             latest = describe(new Checkpoint(target, position));
         }
         deleteSuperseded();
+    }
+
+    /// Publishes the checkpoint in `made`, and deletes a damaged one even if a follower holds it.
+    ///
+    /// If both have the same name, the files are exchanged within the folder, because the log may
+    /// have been purged up to it. After a crash the checkpoint is at worst still damaged.
+    synchronized void replace(Checkpoint damaged, Path made, LogPosition position)
+            throws IOException {
+        if (!position.equals(damaged.position())) {
+            publish(made, position);
+            FileTrees.delete(damaged.path());
+            return;
+        }
+        List<Path> superseded = new ArrayList<>(FileTrees.list(damaged.path()));
+        for (Path file : FileTrees.list(made)) {
+            Path target = damaged.path().resolve(file.getFileName());
+            Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
+            superseded.remove(target);
+        }
+        FileTrees.sync(damaged.path());
+        for (Path file : superseded) {
+            FileTrees.delete(file);
+        }
+        // Renaming a table onto another link to it leaves both names.
+        FileTrees.delete(made);
+        latest = describe(damaged);
     }
 
     /// Deletes all checkpoints except the newest; one that is being sent is deleted after that.
@@ -353,6 +399,25 @@ final class CheckpointStorage implements StateMachineStorage {
         /// Returns the name of a checkpoint's folder.
         static String name(LogPosition position) {
             return "checkpoint-" + position.term() + "-" + position.index();
+        }
+
+        /// Returns the checkpoint in a folder that ends with an entry, whether or not it exists.
+        static Checkpoint in(Path folder, TermIndex last) {
+            LogPosition position = new LogPosition(last.getTerm(), last.getIndex());
+            return new Checkpoint(folder.resolve(name(position)), position);
+        }
+
+        /// Verifies the checksums of all files, and that they hold the state that the name promises.
+        ///
+        /// @throws StorageException if the checkpoint is damaged or cannot be read
+        void verify() {
+            try (RocksStore copy = RocksStore.openReadOnly(path, StoreOptions.SMALLEST)) {
+                copy.verify(_ -> {});
+                long index = StoreMetadata.load(copy).index();
+                if (index != position.index()) {
+                    throw new DamagedFileException(path, "its state ends at entry " + index, null);
+                }
+            }
         }
 
         static List<Checkpoint> allIn(Path folder) throws IOException {

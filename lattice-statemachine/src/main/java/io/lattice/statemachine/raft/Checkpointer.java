@@ -5,6 +5,7 @@ import io.lattice.proto.command.Proposal;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.metrics.Activity;
+import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -236,6 +237,23 @@ final class Checkpointer {
                 checkpoint(store);
                 storage.deleteAllButNewest();
             }
+        } finally {
+            database.unlock();
+        }
+    }
+
+    /// Replaces a damaged checkpoint on the calling thread.
+    ///
+    /// @throws IOException if no checkpoint can be made
+    void replace(StateStore store, CheckpointStorage.Checkpoint damaged) throws IOException {
+        database.lock();
+        try {
+            if (owner.isInForce(store) && storage.has(damaged)) {
+                Path scratch = storage.scratch("checkpoint");
+                storage.replace(damaged, scratch, store.checkpoint(scratch));
+            }
+        } catch (StorageException e) {
+            throw new IOException("no checkpoint could be made", e);
         } finally {
             database.unlock();
         }

@@ -74,6 +74,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private final WatchHub watches = new WatchHub();
     private final AppliedEntries cached = new AppliedEntries();
     private final Checkpointer checkpointer;
+    private final StoreDamage damage;
+    private final StoreVerifier verifier;
     private volatile @Nullable StateStore store;
     private final GivenTokens tokens;
     private volatile ResponseHeaders headers = ResponseHeaders.REVISION_ONLY;
@@ -118,6 +120,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         this.storeOptions = storeOptions;
         this.sweepLimits = sweepLimits;
         this.checkpointer = new Checkpointer(storage, bounds, new Saved());
+        this.damage = new StoreDamage(storage.damageMarker(), listener);
+        this.verifier = new StoreVerifier(this::store, storage, checkpointer, damage);
         this.log = log;
         this.tokens = new GivenTokens(log);
         this.listener = listener;
@@ -161,6 +165,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// nearly the whole state as a snapshot. May take seconds.
     public void readyForNewcomer() throws IOException {
         checkpointer.readyForNewcomer(store());
+    }
+
+    /// Returns the verifier of this member's files, which also knows whether they are damaged.
+    public StoreVerifier verifier() {
+        return verifier;
     }
 
     /// Returns a hold for one follower of this node, which keeps nothing yet. The caller closes it.
@@ -328,7 +337,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             getLifeCycle().startAndTransition(this::openStore, IOException.class);
             run.succeed();
         } catch (IOException | RuntimeException e) {
-            listener.failed("a snapshot that the leader sent can't be opened", e);
+            damage.fail("a snapshot that the leader sent can't be opened", e);
             throw e;
         } finally {
             checkpointer.release();
@@ -367,8 +376,16 @@ public final class LatticeStateMachine extends BaseStateMachine {
     }
 
     private StateStore openDatabase() {
-        return StateStore.open(
-                storage.database(), storeOptions, watches, sweepLimits, this::header, tokens);
+        StateStore opened =
+                StateStore.open(
+                        storage.database(),
+                        storeOptions,
+                        watches,
+                        sweepLimits,
+                        this::header,
+                        tokens);
+        opened.reportFailuresTo(damage::report);
+        return opened;
     }
 
     private void openStore() throws IOException {
@@ -379,8 +396,15 @@ public final class LatticeStateMachine extends BaseStateMachine {
             // This is a received snapshot: either the one being installed, or one that the previous
             // process did not finish installing.
             opened.close();
+            if (!installing) {
+                // The receiver's verification may be long ago.
+                newest.get().verify();
+            }
             storage.replaceDatabase(newest.get());
             opened = openDatabase();
+        }
+        if (damage.isMarked() && verifier.isIntact(opened, _ -> {})) {
+            damage.clear();
         }
         LogPosition applied = opened.applied();
         if (applied.index() >= 0
@@ -452,7 +476,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             }
             return APPLIED;
         } catch (IOException | RuntimeException | Error e) {
-            listener.failed("a committed log entry can't be applied", e);
+            damage.fail("a committed log entry can't be applied", e);
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -465,7 +489,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         try {
             store().advance(position);
         } catch (RuntimeException e) {
-            listener.failed("a committed log entry can't be passed over", e);
+            damage.fail("a committed log entry can't be passed over", e);
             throw e;
         }
         updateLastAppliedTermIndex(term, index);
@@ -504,7 +528,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         @Override
         public void failed(Throwable cause) {
             if (!closing) {
-                listener.failed("the state can't be made durable", cause);
+                damage.fail("the state can't be made durable", cause);
             }
         }
     }

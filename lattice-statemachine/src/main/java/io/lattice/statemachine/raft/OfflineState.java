@@ -35,11 +35,14 @@ public final class OfflineState {
     /// @param directory the directory of the group's state
     /// @param target the directory of the resulting store, which must not exist yet
     /// @return the position of the last entry that was applied
+    /// @throws io.lattice.statemachine.storage.DamagedFileException if a file of the state is damaged
     public static LogPosition copyWhole(
             Path directory, StoreOptions options, LogReader log, Path target) throws IOException {
         LogPosition end;
         Path replayed = target.resolveSibling(target.getFileName() + ".replayed");
         try (StateStore store = openNewest(new CheckpointStorage(directory), options)) {
+            // A checkpoint links the tables without reading them.
+            store.verify(_ -> {});
             store.checkpoint(replayed);
         }
         // Replay into a copy. The original must stay usable by the former cluster, which may
@@ -61,6 +64,7 @@ public final class OfflineState {
         StateStore opened = StateStore.open(storage.database(), options);
         if (newest.isPresent() && newest.get().position().index() > opened.applied().index()) {
             opened.close();
+            newest.get().verify();
             storage.replaceDatabase(newest.get());
             opened = StateStore.open(storage.database(), options);
         }

@@ -72,8 +72,12 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
     }
 
     private Path files() {
-        return folder.resolve(
-                Checkpoint.name(new LogPosition(checkpoint.getTerm(), checkpoint.getIndex())));
+        return content().path();
+    }
+
+    /// Returns the checkpoint that the files make up once all have arrived.
+    Checkpoint content() {
+        return Checkpoint.in(folder, checkpoint);
     }
 
     /// Lists the files whose transfer can resume: those that RocksDB never changes.

@@ -2,10 +2,14 @@ package io.lattice.statemachine.raft;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.lattice.statemachine.metrics.Activity;
+import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
+import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -14,10 +18,12 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Receives Raft snapshots on a follower, using the resumable protocol of [SnapshotWire]. It stores
-/// the chunks that the leader sends, and lets Ratis install the snapshot once it is complete and
-/// fsynced.
+/// the chunks that the leader sends, and lets Ratis install the snapshot once it is complete,
+/// verified and fsynced.
 ///
 /// Each request is also passed to Ratis, without its data and its configuration. Ratis decides whether the
 /// sender is the leader and whether the snapshot is needed. Ratis' own receiver is not used for the
@@ -26,7 +32,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Requests are handled one at a time, on the caller's thread.
 public final class SnapshotReceiver {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
+
     private final Path tmp;
+    private final Consumer<Checkpoint> verifier;
     private final ReentrantLock lock = new ReentrantLock();
 
     /// Written under the lock.
@@ -48,8 +57,10 @@ public final class SnapshotReceiver {
     /// Creates a receiver.
     ///
     /// @param tmp the folder from which Ratis moves a complete snapshot into place
-    SnapshotReceiver(Path tmp) {
+    /// @param verifier throws a [StorageException] if a complete snapshot must not be installed
+    SnapshotReceiver(Path tmp, Consumer<Checkpoint> verifier) {
         this.tmp = tmp;
+        this.verifier = verifier;
     }
 
     /// Deletes everything that the previous process left in the folder, except a partial snapshot
@@ -111,6 +122,7 @@ public final class SnapshotReceiver {
                 PartialSnapshot target = store(request);
                 if (chunk.getDone()) {
                     LogEntryProto configuration = configurationOf(request);
+                    requireIntact(target, request);
                     try (Activity.Run run = Activity.SNAPSHOT_SYNC.begin()) {
                         target.complete(configuration);
                         run.succeed();
@@ -136,6 +148,27 @@ public final class SnapshotReceiver {
             return reply.toBuilder().setRequestIndex(chunk.getRequestIndex()).build();
         } finally {
             lock.unlock();
+        }
+    }
+
+    /// Verifies RocksDB's own checksums. The digests only prove that the files equal the leader's,
+    /// and a leader of version 0.4.0 or earlier sends them unverified. A snapshot that fails is
+    /// discarded, or the leader would resume with the same checkpoint.
+    private void requireIntact(PartialSnapshot snapshot, InstallSnapshotRequestProto request)
+            throws IOException {
+        try {
+            verifier.accept(snapshot.content());
+        } catch (StorageException e) {
+            String reason =
+                    e instanceof DamagedFileException damage
+                            ? damage.file().getFileName() + " is damaged"
+                            : e.getMessage();
+            LOG.error(
+                    "refusing the snapshot from {}: {}. If this repeats, move the leadership to another member, and replace the sender's data",
+                    request.getServerRequest().getRequestorId().toStringUtf8(),
+                    reason);
+            discard();
+            throw new IOException("the follower refuses the snapshot: " + reason, e);
         }
     }
 

@@ -17,9 +17,11 @@ public final class Cursor implements AutoCloseable {
     private final RocksIterator iterator;
     private final ReadOptions options;
     private final Slice upperBound;
+    private final RocksFailures failures;
     private int valueBytes;
 
-    Cursor(RocksIterator iterator, ReadOptions options, Slice upperBound) {
+    Cursor(RocksIterator iterator, ReadOptions options, Slice upperBound, RocksFailures failures) {
+        this.failures = failures;
         this.iterator = iterator;
         this.options = options;
         this.upperBound = upperBound;
@@ -34,7 +36,7 @@ public final class Cursor implements AutoCloseable {
         try {
             iterator.status();
         } catch (RocksDBException e) {
-            throw new StorageException("cannot read the store: " + e.getMessage(), e);
+            throw failures.ofRead(e);
         }
         return false;
     }

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
@@ -45,6 +47,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     private static final long CLOSE_WAIT_MS = 30_000;
 
     private final Path directory;
+    private final RocksFailures failures;
     private final Schema schema;
     private final RocksDB database;
     private final List<ColumnFamilyHandle> handles;
@@ -75,6 +78,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     private RocksStore(
             Path directory, Schema schema, RocksDB database, List<ColumnFamilyHandle> handles) {
         this.directory = directory;
+        this.failures = new RocksFailures(directory);
         this.schema = schema;
         this.database = database;
         this.handles = handles;
@@ -127,6 +131,9 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     }
 
     private static StorageException openingFailed(Path directory, Exception cause) {
+        if (cause instanceof RocksDBException failure && RocksFailures.isCorruption(failure)) {
+            return RocksFailures.translateRead(directory, failure);
+        }
         String found = String.valueOf(cause.getMessage());
         if (found.contains("LOCK")) {
             return new StorageException(
@@ -134,6 +141,12 @@ public final class RocksStore implements StoreReader, AutoCloseable {
                     cause);
         }
         return new StorageException("cannot open the store in " + directory + ": " + found, cause);
+    }
+
+    /// Sets the listener for each failed read and each sign of damage. It runs on the thread that
+    /// meets the failure, before the exception is thrown.
+    public void reportFailuresTo(Consumer<StorageException> listener) {
+        failures.reportTo(listener);
     }
 
     /// Returns an empty write batch for this store.
@@ -147,7 +160,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             database.write(writeOptions, batch);
             unflushed.add(buffer);
         } catch (RocksDBException e) {
-            throw failed("write to", e);
+            throw failures.of("write to", e);
         }
     }
 
@@ -187,7 +200,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             database.ingestExternalFile(
                     familyHandles[family.slot()], tables, options.setMoveFiles(true));
         } catch (RocksDBException e) {
-            throw failed("add tables to", e);
+            throw failures.of("add tables to", e);
         }
     }
 
@@ -217,22 +230,30 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         try {
             return database.get(familyHandles[family.slot()], options, key);
         } catch (RocksDBException e) {
-            if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
+            if (RocksFailures.hasCode(e, Status.Code.Incomplete)) {
                 throw new NotInMemoryException();
             }
-            throw failed("read", e);
+            throw failures.ofRead(e);
         }
     }
 
     List<byte @Nullable []> getAll(Family family, ReadOptions options, List<byte[]> keys) {
         try {
-            return Collections.<byte @Nullable []>unmodifiableList(
-                    database.multiGetAsList(
-                            options,
-                            Collections.nCopies(keys.size(), familyHandles[family.slot()]),
-                            keys));
+            List<byte @Nullable []> values =
+                    new ArrayList<>(
+                            database.multiGetAsList(
+                                    options,
+                                    Collections.nCopies(keys.size(), familyHandles[family.slot()]),
+                                    keys));
+            for (int i = 0; i < values.size(); i++) {
+                // RocksDB's Java API also returns null for a key whose read has failed.
+                if (values.get(i) == null) {
+                    values.set(i, get(family, options, keys.get(i)));
+                }
+            }
+            return values;
         } catch (RocksDBException e) {
-            throw failed("read", e);
+            throw failures.ofRead(e);
         }
     }
 
@@ -245,7 +266,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             }
             return found < bytes ? Arrays.copyOf(start, found) : start;
         } catch (RocksDBException e) {
-            throw failed("read", e);
+            throw failures.ofRead(e);
         }
     }
 
@@ -257,7 +278,8 @@ public final class RocksStore implements StoreReader, AutoCloseable {
                 new Cursor(
                         database.newIterator(familyHandles[family.slot()], options),
                         options,
-                        upperBound);
+                        upperBound,
+                        failures);
         cursor.seek(lower);
         return cursor;
     }
@@ -269,7 +291,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             requireOpen();
             database.flush(options, handles);
         } catch (RocksDBException e) {
-            throw failed("flush", e);
+            throw failures.of("flush", e);
         } finally {
             lifecycle.readLock().unlock();
         }
@@ -284,7 +306,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             requireOpen();
             createCheckpoint(target);
         } catch (RocksDBException e) {
-            throw failed("checkpoint", e);
+            throw failures.of("checkpoint", e);
         } finally {
             lifecycle.readLock().unlock();
         }
@@ -317,6 +339,44 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
+    /// Returns the tables that hold the store's data now, or none if the store is closed. A
+    /// compaction may delete any of them at any time.
+    public List<Path> tables() {
+        lifecycle.readLock().lock();
+        try {
+            return closed
+                    ? List.of()
+                    : database.getLiveFilesMetaData().stream()
+                            .map(table ->
+                                    directory.resolve(Path.of(table.fileName()).getFileName()))
+                            .sorted()
+                            .toList();
+        } finally {
+            lifecycle.readLock().unlock();
+        }
+    }
+
+    /// Verifies the checksums of the store's files, bypassing its caches. It blocks neither writes
+    /// nor [#close()]. Failures are thrown, but not reported to the listener.
+    ///
+    /// @param verified receives the size of each verified file; it may block, or throw to stop
+    /// @throws DamagedFileException if a file is damaged or missing
+    /// @throws StorageException if a file cannot be read
+    public void verify(LongConsumer verified) {
+        verified.accept(ManifestFile.verify(directory));
+        for (Path table : tables()) {
+            long bytes = table.toFile().length();
+            try {
+                TableFile.verify(table);
+            } catch (StorageException e) {
+                if (tables().contains(table)) {
+                    throw e;
+                }
+            }
+            verified.accept(bytes);
+        }
+    }
+
     /// Returns the size of all table files and memtables, in bytes.
     public long sizeBytes() {
         return total("rocksdb.total-sst-files-size") + total("rocksdb.cur-size-all-mem-tables");
@@ -339,7 +399,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             requireOpen();
             return database.getLongProperty(familyHandles[family.slot()], name);
         } catch (RocksDBException e) {
-            throw failed("read the size of", e);
+            throw failures.of("read the size of", e);
         } finally {
             lifecycle.readLock().unlock();
         }
@@ -393,7 +453,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         } catch (RocksDBException e) {
             synchronized (reclaiming) {
                 if (!closing) {
-                    throw failed("compact", e);
+                    throw failures.of("compact", e);
                 }
             }
         } finally {
@@ -411,10 +471,8 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    StorageException failed(String action, RocksDBException cause) {
-        return new StorageException(
-                "cannot " + action + " the store in " + directory + ": " + cause.getMessage(),
-                cause);
+    RocksFailures failures() {
+        return failures;
     }
 
     /// Closes the database once all snapshots are released and running checkpoints have finished.
@@ -449,7 +507,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         try {
             database.closeE();
         } catch (RocksDBException e) {
-            throw failed("close", e);
+            throw failures.of("close", e);
         } finally {
             schema.close();
         }

@@ -19,17 +19,18 @@ import org.rocksdb.RocksDBException;
 
 /// Checks, before a store is opened, that its directory holds either no database or a Lattice
 /// database. A database that RocksDB was still creating when the process died is accepted. Another
-/// application's database is refused, and so are table files without RocksDB's `CURRENT` file.
+/// application's database is refused, and so is one whose `CURRENT` or `MANIFEST` file is damaged.
 final class StoreDirectory {
     private StoreDirectory() {}
 
     /// Throws if a directory holds a database that is not Lattice's, or the remains of a database.
     /// An empty directory is accepted.
     static void requireOwn(Path directory) throws IOException, RocksDBException {
-        if (!Files.exists(directory.resolve("CURRENT"))) {
+        if (Files.notExists(directory.resolve(ManifestFile.CURRENT))) {
             requireNoTables(directory);
             return;
         }
+        var _ = ManifestFile.verify(directory);
         Set<String> expected = new TreeSet<>();
         expected.add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8));
         for (Family family : Family.values()) {
@@ -40,6 +41,10 @@ final class StoreDirectory {
             for (byte[] name : RocksDB.listColumnFamilies(options, directory.toString())) {
                 found.add(new String(name, StandardCharsets.UTF_8));
             }
+        }
+        // RocksDB's Java API returns no names instead of an error.
+        if (found.isEmpty()) {
+            throw new IOException("RocksDB cannot read its CURRENT or MANIFEST file");
         }
         if (!found.equals(expected)
                 && !(expected.containsAll(found) && isUntouched(directory, found))) {
@@ -81,11 +86,11 @@ final class StoreDirectory {
             return;
         }
         try (Stream<Path> files = Files.list(directory)) {
-            if (files.anyMatch(file -> file.toString().endsWith(".sst"))) {
-                throw new StorageException(
-                        "the store in "
-                                + directory
-                                + " is damaged: it has tables but no CURRENT file");
+            if (files.anyMatch(TableFile::isTable)) {
+                throw new DamagedFileException(
+                        directory.resolve(ManifestFile.CURRENT),
+                        "the store has tables but no CURRENT file",
+                        null);
             }
         }
     }

@@ -27,6 +27,9 @@ public record StoreOptions(
     /// The resident memory of a warm node's code, class metadata, compilers and thread stacks.
     private static final long RUNTIME_BYTES = 200 * MIB;
 
+    /// The options for a store that is only opened to be checked.
+    public static final StoreOptions SMALLEST = new StoreOptions(MIB, MIB, 0, 8, 2, OPEN_FILES_MIN);
+
     /// Rejects sizes with which RocksDB would stall or thrash.
     public StoreOptions {
         requireAtLeast("blockCacheBytes", blockCacheBytes, MIB);

@@ -109,7 +109,7 @@ public final class TableLoader implements AutoCloseable {
                 table = null;
             }
         } catch (RocksDBException e) {
-            throw store.failed("write to", e);
+            throw store.failures().of("write to", e);
         }
     }
 

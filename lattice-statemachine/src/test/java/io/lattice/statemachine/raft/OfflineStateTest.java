@@ -1,6 +1,7 @@
 package io.lattice.statemachine.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.proto.command.ChangeMembers;
 import io.lattice.proto.command.ClusterMember;
@@ -13,6 +14,7 @@ import io.lattice.statemachine.apply.Requests;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.storage.BitFlips;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,27 @@ class OfflineStateTest {
                 .addPeerUrls("http://host" + id + ":2380")
                 .setNodeId(nodeId)
                 .build();
+    }
+
+    @Test
+    void aDamagedStateSeedsNoCluster() throws Exception {
+        CheckpointStorage storage = new CheckpointStorage(root.resolve("former"));
+        storage.recover();
+        try (StateStore store = StateStore.open(storage.database(), StoreOptions.defaults())) {
+            CommandBatch.Builder batch = CommandBatch.newBuilder();
+            batch.addProposalsBuilder().addCommands(Requests.command(Requests.put("a", "1")));
+            var _ = store.apply(new LogPosition(1, 1), batch.build(), _ -> false);
+        }
+        Path table = BitFlips.tableOf(storage.database(), "events");
+        BitFlips.flip(table, 10, 0);
+        Path target = root.resolve("target");
+
+        assertThatThrownBy(() ->
+                        OfflineState.copyWhole(
+                                root.resolve("former"), StoreOptions.defaults(), _ -> {}, target))
+                .hasMessageStartingWith(table + " is damaged");
+
+        assertThat(target).doesNotExist();
     }
 
     @Test

@@ -4,12 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.command.CommandBatch;
+import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.apply.Requests;
+import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
+import io.lattice.statemachine.storage.BitFlips;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
@@ -31,7 +38,7 @@ class SnapshotReceiverTest {
 
     @BeforeEach
     void start() throws IOException {
-        receiver = new SnapshotReceiver(root.resolve("tmp"));
+        receiver = new SnapshotReceiver(root.resolve("tmp"), _ -> {});
         receiver.recover();
     }
 
@@ -87,7 +94,7 @@ class SnapshotReceiverTest {
         /// Sends a part of a file with this content.
         InstallSnapshotReplyProto send(String name, String content, int from, int to, boolean last)
                 throws IOException {
-            byte[] bytes = content.getBytes(StandardCharsets.UTF_8);
+            byte[] bytes = content.getBytes(StandardCharsets.ISO_8859_1);
             InstallSnapshotRequestProto.Builder request = request();
             request.getSnapshotChunkBuilder()
                     .setDone(last)
@@ -169,6 +176,42 @@ class SnapshotReceiverTest {
 
         assertThat(root.resolve("snapshots")).doesNotExist();
         assertThat(new Transfer("n1", 10).ask().lengths()).containsOnlyKeys("1.sst");
+    }
+
+    @Test
+    void aSnapshotThatWasDamagedOnTheLeaderIsRefusedAndAnIntactOneFollows() throws IOException {
+        receiver = new CheckpointStorage(root).receiver();
+        Path sent = root.resolve("sent");
+        try (StateStore store = StateStore.open(root.resolve("leader"), StoreOptions.SMALLEST)) {
+            CommandBatch.Builder batch = CommandBatch.newBuilder();
+            batch.addProposalsBuilder().addCommands(Requests.command(Requests.put("a", "1")));
+            var _ = store.apply(new LogPosition(1, 10), batch.build(), _ -> false);
+            store.checkpoint(sent);
+        }
+
+        for (String kind : List.of(".sst", "MANIFEST", "CURRENT")) {
+            Path damaged = BitFlips.flipIn(sent, kind);
+            assertThatThrownBy(() -> sendAll(sent, 10))
+                    .hasMessageContaining(damaged.getFileName() + " is damaged");
+            BitFlips.flipIn(sent, kind);
+        }
+        assertThatThrownBy(() -> sendAll(sent, 11)).hasMessageContaining("is damaged");
+        assertThat(root.resolve("snapshots")).doesNotExist();
+        assertThat(root.resolve("tmp")).isEmptyDirectory();
+
+        sendAll(sent, 10);
+        assertThat(root.resolve("snapshots/checkpoint-1-10")).isNotEmptyDirectory();
+    }
+
+    /// Sends a folder's files as they are, like a leader that does not verify them.
+    private void sendAll(Path checkpoint, long index) throws IOException {
+        Transfer transfer = new Transfer("n1", index);
+        List<Path> files = FileTrees.list(checkpoint);
+        for (Path file : files) {
+            String content = Files.readString(file, StandardCharsets.ISO_8859_1);
+            String name = file.getFileName().toString();
+            transfer.send(name, content, 0, content.length(), file.equals(files.getLast()));
+        }
     }
 
     @Test

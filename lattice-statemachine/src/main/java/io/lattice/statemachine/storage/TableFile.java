@@ -1,0 +1,55 @@
+package io.lattice.statemachine.storage;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.Cache;
+import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.Status;
+
+/// Verifies one RocksDB table, whether or not a database has it open. Any thread may do so.
+public final class TableFile {
+    private static final long CACHE_BYTES = 1 << 20;
+
+    private TableFile() {}
+
+    /// Returns whether a file has the name of a table.
+    public static boolean isTable(Path file) {
+        return file.toString().endsWith(".sst");
+    }
+
+    /// Reads a whole table from the file system, and verifies the checksums of its blocks. It
+    /// neither uses nor fills the caches of any store, and does not decompress the data.
+    ///
+    /// @throws DamagedFileException if a checksum fails or the file is missing
+    /// @throws StorageException if the file cannot be read
+    public static void verify(Path table) {
+        NativeLibrary.load();
+        // RocksDB reads the partitions of a filter only to load them into a cache.
+        try (Cache cache = new LRUCache(CACHE_BYTES, 0);
+                BloomFilter filter = new BloomFilter();
+                Options options =
+                        new Options()
+                                .setTableFormatConfig(
+                                        new BlockBasedTableConfig()
+                                                .setBlockCache(cache)
+                                                .setFilterPolicy(filter));
+                SstFileReader reader = new SstFileReader(options)) {
+            reader.open(table.toString());
+            reader.verifyChecksum();
+        } catch (RocksDBException e) {
+            if (Files.notExists(table)) {
+                throw new DamagedFileException(table, "it is missing", e);
+            }
+            if (RocksFailures.hasCode(e, Status.Code.IOError)) {
+                throw new StorageException("cannot read " + table + ": " + e.getMessage(), e);
+            }
+            // A damaged footer may also look like a format that RocksDB does not support.
+            throw new DamagedFileException(table, String.valueOf(e.getMessage()), e);
+        }
+    }
+}
