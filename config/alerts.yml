@@ -100,7 +100,7 @@ groups:
           runbook_url: docs/troubleshooting.md#latticereplicalags
 
       - alert: LatticeNodeSick
-        expr: avg_over_time(lattice_node_sick[5m]) > 0.2
+        expr: avg_over_time(lattice_node_sick{cause!="damaged"}[5m]) > 0.2
         for: 1m
         labels:
           severity: warning
@@ -123,6 +123,17 @@ groups:
             Every write waits for an fsync on a majority of the voters. The volume of paths.wal_dir is too slow or too
             busy.
           runbook_url: docs/troubleshooting.md#latticesyncslow
+
+      - alert: LatticeStoreDamaged
+        expr: max by (job, member) (lattice_damaged_stores) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "A file in the store of {{ $labels.member }} is damaged"
+          description: >-
+            The member has stopped leading and serving, and may exit. The other members keep taking writes.
+            `lattice status` names the file. Replace the member's data (docs/replace-a-disk.md).
+          runbook_url: docs/troubleshooting.md#latticestoredamaged
 
       - alert: LatticeMemberCorrupt
         expr: max by (job, tenant) (lattice_alarms{alarm="CORRUPT"}) > 0

@@ -1,6 +1,7 @@
 package io.lattice.raft;
 
 import io.lattice.proto.command.ClusterMember;
+import io.lattice.proto.peer.Sickness;
 import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.peer.DataHasher;
@@ -106,6 +107,17 @@ public final class GroupHandle {
         String raftId = health.relayTarget();
         String address = raftId == null ? null : view.addressOf(raftId);
         return raftId == null || address == null ? null : new Member(raftId, address, false);
+    }
+
+    /// Returns the ids of the nodes whose stores of this group are known to be damaged.
+    public List<String> damagedNodes() {
+        return members().stream()
+                .filter(member ->
+                        health.sickness(member.raftId())
+                                .filter(found -> found.getCause() == Sickness.Cause.DAMAGED)
+                                .isPresent())
+                .map(Member::nodeId)
+                .toList();
     }
 
     public RaftView view() {

@@ -5,6 +5,7 @@ import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.LogEnd;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.health.GroupHealth;
+import io.lattice.raft.leader.DamagedLeader;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
@@ -78,6 +79,7 @@ public final class GroupMember {
     private final GroupHealth health;
     private final Membership membership;
     private final Watchdog watchdog;
+    private final DamagedLeader damagedLeader;
     private final LeakedRequests leaked;
     private final GroupOpener opening;
     private final GroupLeaver leaving;
@@ -169,7 +171,9 @@ public final class GroupMember {
                         view,
                         leadership,
                         led,
+                        stateMachine.verifier()::damagedFile,
                         host.settings().ratis().electionTimeoutMin());
+        this.damagedLeader = new DamagedLeader(view, leadership, health::isDamaged);
         this.membership =
                 new Membership(
                         calls,
@@ -395,6 +399,7 @@ public final class GroupMember {
                     waiting[0] |= handle.proposer().tick(now);
                     waiting[0] |= applyWait.expire(now);
                     watchdog.tick(now);
+                    damagedLeader.tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
                     if (now - refreshedNanos >= REFRESH_NANOS) {

@@ -6,6 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.raft.connections.JsonPage;
 import io.lattice.raft.health.HealthMonitor;
+import io.lattice.raft.health.Scrubber;
 import io.lattice.raft.leader.LeaderSpread;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.Watchdog;
@@ -21,6 +22,7 @@ import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RatisServer;
 import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.StoreVerifier;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -73,6 +75,7 @@ public final class RaftHost implements AutoCloseable {
     private final LeaderSpread spread = new LeaderSpread(System.nanoTime());
 
     private final FurtherServices services = new FurtherServices();
+    private final Scrubber scrubber = new Scrubber(this::verifiers);
     private volatile boolean stopping;
     private volatile @Nullable HealthMonitor health;
 
@@ -156,6 +159,7 @@ public final class RaftHost implements AutoCloseable {
             host = new RaftHost(settings, identity, storeOptions, snapshotThresholdEntries, fatal);
             host.parts.ratis().start();
             host.tickAfter(TICK_MS);
+            host.scrubber.start(e -> fatal.accept("the verification of the stores failed", e));
             started = true;
             return host;
         } finally {
@@ -167,6 +171,13 @@ public final class RaftHost implements AutoCloseable {
                 }
             }
         }
+    }
+
+    private List<StoreVerifier> verifiers() {
+        return groups.values().stream()
+                .filter(GroupMember::isRunning)
+                .map(member -> member.stateMachine().verifier())
+                .toList();
     }
 
     /// Starts to compare this node's health with that of its peers. Called at most once.
@@ -516,6 +527,7 @@ public final class RaftHost implements AutoCloseable {
             groups.values().forEach(GroupMember::beginStop);
             parts.ticker().shutdownNow();
             Optional.ofNullable(health).ifPresent(HealthMonitor::close);
+            scrubber.close();
             try {
                 parts.ratis()
                         .close(() -> groups.values().stream().allMatch(GroupMember::isFullyClosed));

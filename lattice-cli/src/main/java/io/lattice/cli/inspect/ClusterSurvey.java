@@ -21,7 +21,7 @@ import java.util.TreeMap;
 public final class ClusterSurvey {
     /// A cause of sickness may explain those after it, which the node shows in other groups.
     private static final List<String> CAUSES =
-            List.of("starved", "slow_disk", "unreachable", "cut_off", "lagging");
+            List.of("damaged", "starved", "slow_disk", "unreachable", "cut_off", "lagging");
 
     private final List<Nodes.Answer<NodeReport>> answers;
     private final SortedMap<String, NodeView.Builder> nodes = new TreeMap<>();

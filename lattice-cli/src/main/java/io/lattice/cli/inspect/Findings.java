@@ -178,6 +178,13 @@ final class Findings {
 
     private void checkNode(NodeView node) {
         String name = node.getName();
+        boolean damaged = node.getSicknessCause().equals("damaged");
+        if (damaged) {
+            findings.problem(
+                    "LatticeStoreDamaged",
+                    "Node %s has a damaged store: %s".formatted(name, node.getSickness()),
+                    damageAdvice(name));
+        }
         if (down.contains(name)) {
             String atRisk =
                     view.getGroupsList().stream()
@@ -201,8 +208,8 @@ final class Findings {
                     node.getRolesCount() == 0
                             ? "Start it again. It is in no group, so run `lattice node remove %s` if it is gone for good."
                                     .formatted(name)
-                            : "Start it again. If its disk is lost, follow docs/replace-a-disk.md.");
-        } else if (!node.getSickness().isEmpty()) {
+                            : "Start it again. If its disk is lost or its log names a damaged file, follow docs/replace-a-disk.md.");
+        } else if (!damaged && !node.getSickness().isEmpty()) {
             findings.problem(
                     "LatticeNodeSick",
                     "Node %s is sick: %s".formatted(name, node.getSickness()),
@@ -219,6 +226,24 @@ final class Findings {
                             .formatted(name, Table.count(node.getLagEntries())),
                     "It may be catching up. If the number does not fall, check its disk and its network.");
         }
+    }
+
+    private String damageAdvice(String node) {
+        int fewestVoters =
+                view.getGroupsList().stream()
+                        .map(Findings::voters)
+                        .filter(voters -> voters.contains(node))
+                        .mapToInt(List::size)
+                        .min()
+                        .orElse(0);
+        return switch (fewestVoters) {
+            case 1 ->
+                    "No other voter has its data. Keep its directories, and restore a backup. See LatticeStoreDamaged in docs/troubleshooting.md.";
+            case 2 ->
+                    "The other voter has no majority without it, so remove it from the cluster before you stop it. See LatticeStoreDamaged in docs/troubleshooting.md.";
+            default ->
+                    "Replace its data as docs/replace-a-disk.md describes. A restart does not repair it.";
+        };
     }
 
     private static String sicknessAdvice(String cause) {

@@ -91,6 +91,11 @@ final class ClusterSurveyTest {
                                         report.getGroupsBuilder(0)
                                                 .getMembersBuilder(1)
                                                 .setLagEntries(10_001),
+                                report ->
+                                        report.getGroupsBuilder(0)
+                                                .getMembersBuilder(1)
+                                                .setSicknessCause("damaged")
+                                                .setSickness("000012.sst is damaged."),
                                 report -> report.setManifestState("Cached"),
                                 report -> report.setManifestRefused(true),
                                 report ->

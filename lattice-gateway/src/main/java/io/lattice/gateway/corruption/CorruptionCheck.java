@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
 ///   the tenant's CORRUPT alarm for each member that differs from the majority. If there is no
 ///   majority, it raises the alarm for member ID 0, which stands for the whole cluster.
 ///
+/// A member with a damaged file takes no part. The failed checksum already proves whose damage it
+/// is, and the member stops serving without an alarm.
+///
 /// An instance is started once and closed once.
 public final class CorruptionCheck implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CorruptionCheck.class);
@@ -129,7 +132,7 @@ public final class CorruptionCheck implements AutoCloseable {
 
     private void awaitSoundness() throws InterruptedException {
         long reportedNanos = System.nanoTime() - REPORT_NANOS;
-        while (true) {
+        while (!group.health().isDamaged()) {
             try {
                 String difference = difference();
                 if (difference == null) {
@@ -221,6 +224,7 @@ public final class CorruptionCheck implements AutoCloseable {
         while (part != null
                 && group.members().size() > 1
                 && group.view().isReadyLeader()
+                && !group.health().isDamaged()
                 && !isCorrupt(tenant)) {
             MemberHashes.Compared found = hashes.compare(tenant.keyspace(), part, true);
             if (!found.votes().agree()) {

@@ -91,6 +91,11 @@ final class MemberHashes implements DataHasher {
     /// Hashes a part for another member, after a read index shows that this node has caught up.
     @Override
     public void hash(HashRequest request, Consumer<HashReply> callback) {
+        // A member that knows its own damage must not make the leader stop the tenant's writes.
+        if (group.health().isDamaged()) {
+            callback.accept(UNKNOWN);
+            return;
+        }
         Executor lane = scans.of(request.getKeyspace());
         group.readIndex()
                 .await(

@@ -29,7 +29,7 @@ public interface NodeHealth {
         return false;
     }
 
-    /// Returns whether a CORRUPT alarm is active for this member, which stops it from serving.
+    /// Returns whether a CORRUPT alarm or a damaged store stops this node from serving.
     default boolean isCorrupt() {
         return false;
     }

@@ -15,6 +15,7 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +25,10 @@ import org.slf4j.LoggerFactory;
 /// (grant, keepalive, revoke) are let through, because they return no data of this member. When
 /// they are applied, every member refuses those that the alarm forbids with etcd's error. A Txn is
 /// not let through, because it may read.
+///
+/// A member whose store has a damaged file refuses the calls of all tenants that it does not relay.
+/// Only the sole member of a group still serves ranges, so that its intact keys can be saved. A
+/// range that needs the damaged block fails.
 ///
 /// Thread-safe. The check costs one map lookup per call.
 public final class CorruptMember implements ServerInterceptor {
@@ -41,6 +46,8 @@ public final class CorruptMember implements ServerInterceptor {
                     LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
                     LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(),
                     LeaseGrpc.getLeaseRevokeMethod().getFullMethodName());
+
+    private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
 
     /// The pause between two calls of [#poll].
     public static final Duration POLL_PAUSE = Duration.ofMillis(500);
@@ -61,6 +68,9 @@ public final class CorruptMember implements ServerInterceptor {
     /// called periodically.
     public void poll() {
         streams.end(this::isCorrupt, CORRUPT);
+        if (group.health().isDamaged() && group.relayTarget() == null) {
+            streams.end(_ -> true, ErrorMapper.DAMAGED);
+        }
     }
 
     /// Returns whether a keyspace has an active CORRUPT alarm for this member.
@@ -83,11 +93,18 @@ public final class CorruptMember implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata metadata, ServerCallHandler<Q, A> next) {
         int keyspace = Tenant.current().keyspace();
-        if (isCorrupt(keyspace)
-                && !WRITES.contains(call.getMethodDescriptor().getFullMethodName())) {
-            call.close(CORRUPT, new Metadata());
+        Status refusal = refusal(keyspace, call.getMethodDescriptor().getFullMethodName());
+        if (refusal != null) {
+            call.close(refusal, new Metadata());
             return new ServerCall.Listener<>() {};
         }
         return streams.start(call, metadata, next, keyspace);
+    }
+
+    private @Nullable Status refusal(int keyspace, String method) {
+        if (group.health().isDamaged() && !(method.equals(RANGE) && group.members().size() == 1)) {
+            return ErrorMapper.DAMAGED;
+        }
+        return isCorrupt(keyspace) && !WRITES.contains(method) ? CORRUPT : null;
     }
 }

@@ -11,6 +11,7 @@ import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.query.ReadStoppedException;
 import io.lattice.statemachine.query.ResponseTooLargeException;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
@@ -26,6 +27,11 @@ import org.slf4j.LoggerFactory;
 /// `api/v3rpc/rpctypes/error.go`. Lattice's own errors start with `lattice:`.
 public final class ErrorMapper {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorMapper.class);
+
+    /// The status of a call that a member cannot serve because a file of its store is damaged.
+    public static final Status DAMAGED =
+            Status.UNAVAILABLE.withDescription(
+                    "lattice: the store of this member is damaged: ask another one");
 
     private ErrorMapper() {}
 
@@ -96,6 +102,7 @@ public final class ErrorMapper {
                                     "etcdserver: request timed out, waiting for the applied index"
                                             + " took too long")
                             .withCause(t);
+            case DamagedFileException e -> DAMAGED.withCause(e);
             case RejectedExecutionException e ->
                     status(ProposalFailure.TOO_MANY_REQUESTS).withCause(e);
             case CancellationException e -> status(ProposalFailure.STOPPED).withCause(e);

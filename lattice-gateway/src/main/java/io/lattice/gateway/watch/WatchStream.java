@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.WatchRequest;
@@ -190,8 +191,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         } catch (StatusRuntimeException e) {
             end(e);
         } catch (RuntimeException e) {
-            LOG.error("a watch stream failed", e);
-            end(Status.INTERNAL.withDescription("lattice: internal error: " + e));
+            failed(e);
         }
     }
 
@@ -344,8 +344,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     }
 
     private void failed(RuntimeException e) {
-        LOG.error("the history for a watch can't be read", e);
-        end(Status.INTERNAL.withDescription("lattice: internal error: " + e));
+        end(ErrorMapper.status(e));
     }
 
     private void historyRead(CatchUp.@Nullable Result result) {

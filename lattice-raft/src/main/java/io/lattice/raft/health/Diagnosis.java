@@ -5,9 +5,11 @@ import io.lattice.proto.peer.Sickness;
 import io.lattice.proto.peer.Sickness.Cause;
 import io.lattice.proto.peer.Standing;
 import io.lattice.raft.peer.RaftId;
+import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether one member of a Raft group is sick, from a series of pictures of its group. It
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// has shown. The member is sick from the moment a score reaches the patience, and until the symptom
 /// has been absent for a while. With a patience of 500 ms, a disk that hangs is found after about
 /// that time, and one that takes 25 ms for each fsync after 2 s.
+///
+/// A damaged store needs neither peers nor patience, because a failed checksum is proof.
 final class Diagnosis {
     /// A faster fsync is never a symptom.
     static final long FSYNC_MS_MIN = 15;
@@ -41,6 +45,7 @@ final class Diagnosis {
     private static final long START_MS = 5_000;
 
     private final long patienceMs;
+    private final Supplier<@Nullable Path> damagedFile;
     private final Map<Cause, Score> scores = new EnumMap<>(Cause.class);
 
     private long nowMs;
@@ -55,8 +60,12 @@ final class Diagnosis {
 
     private record Symptom(double weight, String evidence) {}
 
-    Diagnosis(long patienceMs) {
+    /// Creates the diagnosis of a healthy member.
+    ///
+    /// @param damagedFile supplies a damaged file of the member's store, or null
+    Diagnosis(long patienceMs, Supplier<@Nullable Path> damagedFile) {
         this.patienceMs = patienceMs;
+        this.damagedFile = damagedFile;
         // Disks and processors fail in bursts, so their scores fade slowly, and recovery takes
         // long.
         scores.put(Cause.STARVED, new Score(this::starved, 0.1, 10_000));
@@ -71,6 +80,10 @@ final class Diagnosis {
         nowMs += elapsedMs;
         trackLag(group);
         scores.values().forEach(score -> score.observe(group, elapsedMs));
+        Sickness.Builder damage = damage();
+        if (damage != null) {
+            return damage;
+        }
         for (Map.Entry<Cause, Score> entry : scores.entrySet()) {
             if (entry.getValue().isSick()) {
                 return Sickness.newBuilder()
@@ -81,6 +94,14 @@ final class Diagnosis {
         return null;
     }
 
+    /// Returns the sickness of a member whose store is damaged, or null. Any thread may call this.
+    Sickness.@Nullable Builder damage() {
+        Path file = damagedFile.get();
+        return file == null
+                ? null
+                : Sickness.newBuilder().setCause(Cause.DAMAGED).setEvidence(file + " is damaged");
+    }
+
     /// Returns whether the last picture showed a symptom.
     boolean hasSymptom() {
         return scores.values().stream().anyMatch(score -> score.showing);
@@ -88,14 +109,17 @@ final class Diagnosis {
 
     /// Returns whether the member is sick, and is not merely waiting for its recovery to be confirmed.
     boolean isAcute() {
-        return scores.values().stream().anyMatch(score -> score.showing && score.isSick());
+        return damagedFile.get() != null
+                || scores.values().stream().anyMatch(score -> score.showing && score.isSick());
     }
 
     /// Returns whether another member would serve this one's clients better. Starvation alone is no
     /// reason, because relaying needs the processor too.
     boolean needsRelay() {
-        return scores.entrySet().stream()
-                .anyMatch(entry -> entry.getKey() != Cause.STARVED && entry.getValue().isSick());
+        return damagedFile.get() != null
+                || scores.entrySet().stream()
+                        .anyMatch(entry ->
+                                entry.getKey() != Cause.STARVED && entry.getValue().isSick());
     }
 
     private @Nullable Symptom starved(GroupPicture group) {

@@ -10,16 +10,21 @@ import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisRegistries;
 import io.lattice.raft.write.Voters;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The health of this node's member of one Raft group. The [HealthMonitor] assesses it, and any
-/// thread may read the results. A member that is not monitored counts as healthy.
+/// thread may read the results. A member that is not monitored counts as healthy, unless its store
+/// is damaged.
 public final class GroupHealth {
     /// The duration of an fsync from which a disk counts as stalled.
     private static final long STALLED_FSYNC_MS = 2_000;
@@ -28,6 +33,10 @@ public final class GroupHealth {
     private final RaftView view;
     private final Diagnosis diagnosis;
     private final Treatment treatment;
+
+    /// The other voters whose last report named damage, by Raft identity. They stay here while they
+    /// are silent, because the damage may have ended their processes.
+    private final Map<String, Sickness> damagedPeers = new ConcurrentHashMap<>();
 
     private volatile @Nullable GroupPicture picture;
     private volatile Standing standing = Standing.getDefaultInstance();
@@ -39,15 +48,18 @@ public final class GroupHealth {
     private boolean logWaits;
 
     /// Creates the health of a member that need not be open yet.
+    ///
+    /// @param damagedFile supplies a damaged file of the member's store, or null
     public GroupHealth(
             UUID groupId,
             RaftView view,
             Leadership leadership,
             LedGroup led,
+            Supplier<@Nullable Path> damagedFile,
             Duration electionTimeoutMin) {
         this.groupId = groupId.toString();
         this.view = view;
-        this.diagnosis = new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin));
+        this.diagnosis = new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin), damagedFile);
         this.treatment = new Treatment(diagnosis, new RaftActions(leadership, led));
     }
 
@@ -103,14 +115,33 @@ public final class GroupHealth {
                         fsyncMs,
                         peers.members(groupId, voters.all()));
         picture = now;
+        rememberDamage(now);
         standing = treatment.observe(now, elapsedMs);
         listener.run();
         return standing;
     }
 
+    private void rememberDamage(GroupPicture group) {
+        damagedPeers.keySet().removeIf(raftId -> !group.voters().contains(raftId));
+        for (GroupPicture.Member other : group.others()) {
+            if (other.isDamaged()) {
+                damagedPeers.put(
+                        other.id(),
+                        other.standing().getSickness().toBuilder().clearRelaysTo().build());
+            } else {
+                damagedPeers.remove(other.id());
+            }
+        }
+    }
+
     /// Returns whether this member needs current measurements from its peers.
     boolean isInDoubt() {
-        return logWaits || standing.hasSickness() || diagnosis.hasSymptom();
+        return logWaits || (standing.hasSickness() && !isDamaged()) || diagnosis.hasSymptom();
+    }
+
+    /// Returns whether a file of this member's store is known to be damaged.
+    public boolean isDamaged() {
+        return diagnosis.damage() != null;
     }
 
     /// Sets the callback that runs after each assessment, several times a second. It must not block.
@@ -139,19 +170,29 @@ public final class GroupHealth {
 
     /// Returns the sickness of this member or of another voter, as far as it is known.
     public Optional<Sickness> sickness(String raftId) {
-        Optional<Standing> known =
-                raftId.equals(view.raftId())
-                        ? Optional.of(standing)
-                        : other(raftId).map(GroupPicture.Member::standing);
-        return known.filter(Standing::hasSickness).map(Standing::getSickness);
+        if (raftId.equals(view.raftId())) {
+            return sicknessIn(standing)
+                    .or(() -> Optional.ofNullable(diagnosis.damage()).map(Sickness.Builder::build));
+        }
+        return other(raftId)
+                .flatMap(member -> sicknessIn(member.standing()))
+                .or(() -> Optional.ofNullable(damagedPeers.get(raftId)));
+    }
+
+    private static Optional<Sickness> sicknessIn(Standing standing) {
+        return standing.hasSickness() ? Optional.of(standing.getSickness()) : Optional.empty();
     }
 
     /// Returns the evidence for a sickness and what was done about it, as text that continues "is sick: ".
     public static String describe(Sickness sickness) {
+        String unrelayed =
+                sickness.getCause() == Sickness.Cause.DAMAGED
+                        ? ". It has stopped serving."
+                        : ". It serves its clients itself.";
         return sickness.getEvidence()
                 + (sickness.getGaveUpLeadership() ? ". It has given up leadership" : "")
                 + (sickness.getRelaysTo().isEmpty()
-                        ? ". It serves its clients itself."
+                        ? unrelayed
                         : ". It relays its clients to %s."
                                 .formatted(RaftId.parse(sickness.getRelaysTo()).node()));
     }

@@ -38,9 +38,15 @@ record GroupPicture(Voters voters, Member self, long fsyncMs, List<Member> other
             return !standing.getLeader().isEmpty() && reaches(standing.getLeader());
         }
 
+        boolean isDamaged() {
+            return standing.getSickness().getCause() == Sickness.Cause.DAMAGED;
+        }
+
         /// Returns how much speaks against this member as the leader. 0 is nothing.
         int handicap() {
-            return (standing.hasSickness() ? 2 : 0) + (node.getAvoidsLeadership() ? 1 : 0);
+            return (isDamaged() ? 4 : 0)
+                    + (standing.hasSickness() ? 2 : 0)
+                    + (node.getAvoidsLeadership() ? 1 : 0);
         }
     }
 
@@ -71,7 +77,7 @@ record GroupPicture(Voters voters, Member self, long fsyncMs, List<Member> other
     Optional<String> relayTarget() {
         return others.stream()
                 .filter(other -> self.reaches(other.id()))
-                .filter(other -> other.leads() || !other.standing.hasSickness())
+                .filter(other -> other.leads() ? !other.isDamaged() : !other.standing.hasSickness())
                 .max(
                         Comparator.comparing(Member::hasLeader)
                                 .thenComparingLong(other -> other.standing.getTerm())

@@ -122,6 +122,7 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                         partial != null && logContinues(partial.checkpoint())
                                 ? partial.checkpoint()
                                 : null);
+        machine().verifier().requireSendable(checkpoint);
         last = checkpoint.getTermIndex();
         Map<String, Long> lengths = new HashMap<>();
         Map<String, Long> offsets = new HashMap<>();
@@ -143,6 +144,10 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
             FileInfo file = files.get(i);
             sendFile(file, offsets.getOrDefault(name(file.getPath()), 0L), i == files.size() - 1);
         }
+    }
+
+    private LatticeStateMachine machine() {
+        return (LatticeStateMachine) appender.getServer().getStateMachine();
     }
 
     private static String name(Path file) {
@@ -216,9 +221,8 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                         .setLeaderTerm(term)
                         .setSnapshotChunk(chunk);
         if (chunk.getDone()) {
-            var machine = (LatticeStateMachine) server.getStateMachine();
             request.setLastRaftConfigurationLogEntryProto(
-                    machine.configuration().forSnapshot(server.getRaftLog(), last.getIndex()));
+                    machine().configuration().forSnapshot(server.getRaftLog(), last.getIndex()));
         }
         return request;
     }

@@ -60,7 +60,7 @@ final class SimulatedGroup {
         private final FsyncTimer log = new FsyncTimer();
         private final DiskMeter disk = new DiskMeter(new FsyncTimer(), () -> {});
         private final PauseMeter pauses = new PauseMeter();
-        private final Treatment treatment = new Treatment(new Diagnosis(500), this);
+        private final Treatment treatment = new Treatment(new Diagnosis(500, () -> null), this);
         private final ArrayDeque<Sent> sent = new ArrayDeque<>();
         private long tickedMs = -random.nextLong(TICK_MS);
         private long noiseMs;

@@ -11,6 +11,7 @@ import io.lattice.server.adoption.AdoptionResources;
 import io.lattice.server.adoption.ScratchFiles;
 import io.lattice.server.adoption.SourceLinks;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.storage.DamagedFileException;
 import java.time.Duration;
 
 /// The resources that all Raft groups of a node share. Thread-safe.
@@ -52,10 +53,18 @@ record NodeContext(
         return PeriodicTask.logged(threads.scheduler(), name, pause, poll);
     }
 
-    /// Returns a task whose failure ends the process.
+    /// Returns a task whose failure ends the process, unless a damaged file has caused it. The
+    /// store has reported that, and its member no longer leads or serves.
     PeriodicTask vital(String name, Duration pause, Runnable poll) {
         return new PeriodicTask(
-                threads.scheduler(), pause, poll, e -> ProcessHalt.halt(name + " failed", e));
+                threads.scheduler(),
+                pause,
+                poll,
+                e -> {
+                    if (!(e instanceof DamagedFileException)) {
+                        ProcessHalt.halt(name + " failed", e);
+                    }
+                });
     }
 
     RequestLimits limits(String group) {

@@ -22,6 +22,7 @@ import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.KeyReader;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
 import java.time.Duration;
@@ -279,14 +280,18 @@ final class NodeObserver implements AutoCloseable {
 
     private void countIfChanged(StateStore store, ReadView view, Tenant tenant) {
         long revision = view.revision(tenant.keyspace());
-        counted.compute(
-                tenant.name(),
-                (_, last) ->
-                        last != null && last.revision() == revision
-                                ? last
-                                : new Counted(
-                                        view.knowsCounts() ? revision : PERHAPS_ESTIMATED,
-                                        count(store, view, tenant)));
+        try {
+            counted.compute(
+                    tenant.name(),
+                    (_, last) ->
+                            last != null && last.revision() == revision
+                                    ? last
+                                    : new Counted(
+                                            view.knowsCounts() ? revision : PERHAPS_ESTIMATED,
+                                            count(store, view, tenant)));
+        } catch (DamagedFileException e) {
+            LOG.debug("a damaged store keeps its last count of keys", e);
+        }
     }
 
     /// Counts a tenant's keys. Shortly after startup the store does not know its counts, so the
@@ -342,7 +347,8 @@ final class NodeObserver implements AutoCloseable {
                             group.raft()
                                     .health()
                                     .sickness(group.raft().view().raftId())
-                                    .orElse(null)));
+                                    .orElse(null),
+                            group.raft().damagedNodes()));
             held.addAll(stored.tenants());
             bytes += stored.bytes();
             liveBytes += stored.liveBytes();

@@ -36,6 +36,7 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.storage.DamagedFileException;
 import java.io.File;
 import java.time.Duration;
 import java.time.Instant;
@@ -207,8 +208,8 @@ final class NodeReports implements ViewExchange.Source {
         try (ReadView view = hosted.group().store().view()) {
             return view.knowsCounts()
                     && view.keyspace(keyspace).count(documents, view.revision(keyspace)) > 0;
-        } catch (StoreUnavailableException e) {
-            LOG.debug("a snapshot is being installed", e);
+        } catch (StoreUnavailableException | DamagedFileException e) {
+            LOG.debug("the store cannot be read", e);
             return false;
         }
     }
@@ -373,6 +374,8 @@ final class NodeReports implements ViewExchange.Source {
                         view.keyspace(keyspace)
                                 .count(KeyRange.all(keyspace), report.getRevision()));
             }
+        } catch (DamagedFileException e) {
+            LOG.debug("the keys of a damaged store are not counted", e);
         }
         AdoptionStatus adoption = AdoptionVerdict.of(tenant.name(), hosted.state());
         report.setFollowing(adoption.hasAdoption())

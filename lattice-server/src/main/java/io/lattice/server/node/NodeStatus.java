@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /// Reports this node's state to the health endpoints: leadership, alarms, readiness, and whether
 /// reads succeed. Leadership and reads are reported as healthy only if they are healthy in every
-/// Raft group in which the node serves tenants. Alarms and corruption are reported only for the default tenant.
+/// Raft group in which the node serves tenants. Alarms are reported only for the default tenant.
 /// Thread-safe.
 final class NodeStatus implements NodeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStatus.class);
@@ -100,6 +100,9 @@ final class NodeStatus implements NodeHealth {
         List<HostedGroup> served = List.copyOf(linearizable ? needed() : groups.served());
         if (linearizable && served.isEmpty() && !groups.isSpare()) {
             result.accept("this node serves no Raft group yet, or no more");
+        } else if (linearizable && isDamaged()) {
+            // The node still counts as alive, because a restart does not repair it.
+            result.accept(ErrorMapper.DAMAGED.getDescription());
         } else {
             read(served, linearizable, result);
         }
@@ -163,8 +166,13 @@ final class NodeStatus implements NodeHealth {
 
     @Override
     public boolean isCorrupt() {
-        return ofDefaultTenant((group, tenant) -> group.api().isCorrupt(tenant.keyspace()))
-                .orElse(false);
+        return isDamaged()
+                || ofDefaultTenant((group, tenant) -> group.api().isCorrupt(tenant.keyspace()))
+                        .orElse(false);
+    }
+
+    private boolean isDamaged() {
+        return groups.all().stream().anyMatch(group -> group.raft().health().isDamaged());
     }
 
     @Override

@@ -12,7 +12,9 @@ import java.lang.reflect.Type;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /// The Prometheus collector of a node's own metrics. It builds them on each scrape from one
@@ -36,6 +38,7 @@ final class NodeCollector extends Collector {
         consensus(families, snapshot);
         groups(families, snapshot);
         sickness(families, snapshot);
+        damage(families, snapshot);
         deadlines(families);
         tenants(families, snapshot);
         new BackupMetrics(families).add(snapshot.tenants());
@@ -228,6 +231,21 @@ final class NodeCollector extends Collector {
         remedies.add(
                 found.stream().filter(sickness -> !sickness.getRelaysTo().isEmpty()).count(),
                 "relays_clients");
+    }
+
+    /// Also names other nodes, because damage may end the process that has it.
+    private static void damage(MetricFamilies families, NodeSnapshot snapshot) {
+        MetricFamilies.Family damaged =
+                families.labelled(
+                        "lattice_damaged_stores",
+                        Type.GAUGE,
+                        "The stores of this node or of a peer that are known to have a damaged file.",
+                        "member");
+        Map<String, Integer> stores = new TreeMap<>(Map.of(snapshot.identity().nodeId(), 0));
+        for (NodeSnapshot.Group group : snapshot.groups()) {
+            group.damagedNodes().forEach(node -> stores.merge(node, 1, Integer::sum));
+        }
+        stores.forEach((node, count) -> damaged.add(count, node));
     }
 
     private static void tenants(MetricFamilies families, NodeSnapshot snapshot) {

@@ -1,0 +1,224 @@
+package io.lattice.it.sick;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lattice.it.Clusters;
+import io.lattice.it.Http;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import io.lattice.proto.etcdserverpb.DefragmentRequest;
+import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.etcdserverpb.SnapshotRequest;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.TableFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Real nodes with a flipped bit in their stores, as clients and operators see them.
+@Tag("faults")
+class DamagedNodeTest {
+    @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final String REFUSED =
+            "UNAVAILABLE: lattice: the store of this member is damaged: ask another one";
+
+    /// The members compare their data often, which must raise no alarm.
+    private static final String SETTINGS =
+            """
+            [raft]
+            election_timeout_min_ms = 1500
+            election_timeout_max_ms = 2500
+            corruption_check_interval_ms = 300
+            """;
+
+    private TestCluster cluster;
+
+    @Test
+    void aDamagedLeaderAndADamagedFollowerAreNamedAndRepaired() throws IOException {
+        cluster = CLUSTERS.plain("three", new LatticeKind(SETTINGS), 3);
+        int leader = cluster.awaitLeader();
+        put(leader, "key");
+
+        awaitNamed(leader, damage(leader));
+        awaitRelaying(leader);
+        assertThat(cluster.awaitLeader()).isNotEqualTo(leader);
+        assertUnhealthyButAlive(leader);
+        put(leader, "relayed");
+
+        cluster.kill(leader);
+        cluster.startNode(leader);
+        awaitRelaying(leader);
+        assertUnhealthyButAlive(leader);
+        replaceData(leader);
+
+        int follower = (cluster.awaitLeader() + 1) % 3;
+        int healthy = (follower + 1) % 3;
+        Path table = damage(follower);
+        awaitNamed(follower, table);
+        // Without its caches, the follower has to read the damaged block to apply the put.
+        cluster.kill(follower);
+        put(healthy, "key");
+        cluster.startNode(follower);
+
+        assertThat(cluster.process(follower).awaitExit(LIMIT)).isEqualTo(70);
+        assertThat(cluster.process(follower).logText())
+                .contains("can't be applied: " + table + " is damaged");
+        assertThat(status()).contains(finding(follower, table), "docs/replace-a-disk.md");
+        assertThat(Http.get(cluster.clientUrl(healthy) + "/metrics").body())
+                .contains("lattice_damaged_stores{member=\"n%d\"} 1".formatted(follower + 1));
+        put(healthy, "later");
+        replaceData(follower);
+    }
+
+    @Test
+    void aSingleNodeServesOnlyTheKeysThatAreIntact() throws IOException {
+        cluster = CLUSTERS.plain("one", new LatticeKind(), 1);
+        put(0, "key");
+        Path table = damage(0);
+        put(0, "other");
+        cluster.terminate(0);
+
+        cluster.startNode(0);
+        awaitNamed(0, table);
+
+        assertThat(status()).contains("restore a backup");
+        assertUnhealthyButAlive(0);
+        assertThat(get(0, "other").getCount()).isEqualTo(1);
+        assertThatThrownBy(() -> get(0, "key")).hasMessage(REFUSED);
+        assertThatThrownBy(() -> put(0, "other")).hasMessage(REFUSED);
+
+        cluster.kill(0);
+        Path current = flip(table.resolveSibling("CURRENT"));
+        cluster.startNode(0);
+
+        assertThat(cluster.process(0).awaitExit(LIMIT)).isNotZero();
+        assertThat(cluster.process(0).logText().lines().toList().getLast())
+                .contains(current + " is damaged", "docs/replace-a-disk.md");
+    }
+
+    @Test
+    void aSnapshotFailsRatherThanCarryDamage() throws IOException {
+        cluster = CLUSTERS.plain("snapshot", new LatticeKind(), 1);
+        put(0, "key");
+        Path database = damage(0).getParent();
+        cluster.terminate(0);
+        flip(tableOf(database, "events"));
+        cluster.startNode(0);
+        Await.until("it takes calls", LIMIT, () -> memberId(0) != 0, cluster::logTails);
+
+        assertThatThrownBy(() ->
+                        cluster.client(0)
+                                .maintenance(30)
+                                .snapshot(SnapshotRequest.getDefaultInstance())
+                                .forEachRemaining(_ -> {}))
+                .hasMessage(REFUSED);
+    }
+
+    /// Flips a bit in the table of a node's current keys, which a defragmentation writes first.
+    private Path damage(int node) throws IOException {
+        assertThat(get(node, "key").getCount()).isEqualTo(1);
+        var _ =
+                cluster.client(node)
+                        .maintenance(30)
+                        .defragment(DefragmentRequest.getDefaultInstance());
+        Path groups = cluster.node(node).directory().resolve("data/groups");
+        return flip(tableOf(FileTrees.list(groups).getFirst().resolve("db"), "current"));
+    }
+
+    /// Returns the oldest table of a column family, which the table's properties name.
+    private static Path tableOf(Path database, String family) throws IOException {
+        for (Path file : FileTrees.list(database).stream().sorted().toList()) {
+            if (TableFile.isTable(file)
+                    && Files.readString(file, StandardCharsets.ISO_8859_1)
+                            .contains("name" + family)) {
+                return file;
+            }
+        }
+        throw new IOException(database + " has no table of the family " + family);
+    }
+
+    /// Flips a bit near the start of a file, in place, and returns the file.
+    private static Path flip(Path file) throws IOException {
+        byte[] content = Files.readAllBytes(file);
+        content[10] ^= 1;
+        return Files.write(file, content, StandardOpenOption.WRITE);
+    }
+
+    private static String finding(int node, Path file) {
+        return "Node n%d has a damaged store: %s is damaged".formatted(node + 1, file);
+    }
+
+    private void awaitNamed(int node, Path file) {
+        String metric = "lattice_node_sick{cause=\"damaged\"} 1";
+        Await.until("it takes calls", LIMIT, () -> memberId(node) != 0, cluster::logTails);
+        Await.until(
+                "the node finds the damage",
+                LIMIT,
+                () -> Http.get(cluster.clientUrl(node) + "/metrics").body().contains(metric),
+                cluster::logTails);
+        assertThat(status()).contains(finding(node, file)).doesNotContain("CORRUPT");
+    }
+
+    private void awaitRelaying(int node) {
+        Await.until(
+                "another member serves the node's clients",
+                LIMIT,
+                () -> get(node, "key").getHeader().getMemberId() != memberId(node),
+                cluster::logTails);
+    }
+
+    private void assertUnhealthyButAlive(int node) {
+        assertThat(Http.get(cluster.clientUrl(node) + "/health").statusCode()).isEqualTo(503);
+        assertThat(Http.get(cluster.clientUrl(node) + "/readyz").body()).contains("data_intact");
+        assertThat(Http.get(cluster.clientUrl(node) + "/livez").statusCode()).isEqualTo(200);
+    }
+
+    private void replaceData(int node) {
+        cluster.kill(node);
+        cluster.wipe(node);
+        cluster.startNode(node);
+        cluster.awaitReady(node);
+        Await.until(
+                "the cluster is healthy", LIMIT, () -> !status().contains("PROBLEM"), this::status);
+    }
+
+    private String status() {
+        List<String> command = new ArrayList<>(Tools.lattice());
+        command.addAll(List.of("status", "--endpoints=" + cluster.endpoints()));
+        return Command.run(LIMIT, command).out().replaceAll("\\s+", " ");
+    }
+
+    private long memberId(int node) {
+        return cluster.client(node).status().getHeader().getMemberId();
+    }
+
+    private void put(int node, String key) {
+        var _ =
+                cluster.client(node)
+                        .kv(10)
+                        .put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build());
+    }
+
+    private RangeResponse get(int node, String key) {
+        return cluster.client(node)
+                .kv(10)
+                .range(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build());
+    }
+}

@@ -1,0 +1,233 @@
+package io.lattice.raft;
+
+import static io.lattice.raft.TestNodes.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.statemachine.raft.StoreVerifier;
+import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.ManifestFile;
+import io.lattice.statemachine.storage.TableFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/// Members in this JVM whose stores or checkpoints have a flipped bit.
+@Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
+class DamagedStoreTest {
+    private static final String VALUE = "v";
+
+    @TempDir Path root;
+
+    private List<PeerAddress> addresses = List.of();
+    private final TestNodes nodes =
+            new TestNodes(nodeId -> TestNode.settings(root.resolve(nodeId), nodeId, addresses));
+
+    /// Starts a group whose members have a key in their tables and checkpoints, and returns its leader.
+    private TestNode start(int members) throws Exception {
+        addresses = TestNode.addresses(members);
+        nodes.start(addresses);
+        nodes.awaitLeader().put("key", VALUE);
+        for (TestNode node : nodes.all()) {
+            assertThat(node.get("key")).isEqualTo(VALUE);
+            node.handle().reclaim(1);
+        }
+        return nodes.awaitLeader();
+    }
+
+    @AfterEach
+    void stop() {
+        nodes.close();
+    }
+
+    private static StoreVerifier verifier(TestNode node) {
+        return node.member().stateMachine().verifier();
+    }
+
+    private static Path database(TestNode node) {
+        return node.settings().store().resolve("db");
+    }
+
+    private static Path checkpoint(TestNode node) throws IOException {
+        List<Path> all = FileTrees.list(node.settings().store().resolve("snapshots"));
+        assertThat(all).hasSize(1);
+        return all.getFirst();
+    }
+
+    /// Flips a bit in the table that holds the current keys.
+    private static Path flipInKeys(TestNode.Plan node) throws IOException {
+        return flip(tableOf(node.store().resolve("db"), "current"));
+    }
+
+    private static void flipIn(Path folder, String kind) throws IOException {
+        for (Path file : FileTrees.list(folder)) {
+            if (file.getFileName().toString().startsWith(kind)) {
+                flip(file);
+            }
+        }
+    }
+
+    /// Returns the oldest table of a column family, which the table's properties name.
+    private static Path tableOf(Path database, String family) throws IOException {
+        for (Path file : FileTrees.list(database).stream().sorted().toList()) {
+            if (TableFile.isTable(file)
+                    && Files.readString(file, StandardCharsets.ISO_8859_1)
+                            .contains("name" + family)) {
+                return file;
+            }
+        }
+        throw new IOException(database + " has no table of the family " + family);
+    }
+
+    /// Flips a bit near the start of a file, in place, and returns the file.
+    private static Path flip(Path file) throws IOException {
+        byte[] content = Files.readAllBytes(file);
+        content[10] ^= 1;
+        return Files.write(file, content, StandardOpenOption.WRITE);
+    }
+
+    private TestNode restart(TestNode node) throws Exception {
+        nodes.stop(node);
+        return nodes.start(node.settings().nodeId());
+    }
+
+    private TestNode replaceDisk(TestNode node) throws Exception {
+        nodes.stop(node);
+        FileTrees.delete(node.settings().walDirectory());
+        FileTrees.delete(node.settings().dataDirectory());
+        return nodes.start(node.settings().nodeId());
+    }
+
+    private TestNode otherThan(TestNode node) {
+        return nodes.all().stream().filter(other -> other != node).findFirst().orElseThrow();
+    }
+
+    private static void assertIntact(TestNode node) throws Exception {
+        assertThat(node.get("key")).isEqualTo(VALUE);
+        node.handle().store().verify(_ -> {});
+        assertThat(node.handle().health().isDamaged()).isFalse();
+    }
+
+    @Test
+    void damageThatNobodyReadsIsFoundAndOutlastsARestartUntilItIsGone() throws Exception {
+        TestNode node = start(1);
+        Path table = flipInKeys(node.settings());
+
+        await().atMost(LIMIT).until(node.handle().health()::isDamaged);
+        TestNode restarted = restart(node);
+
+        assertThat(verifier(restarted).damagedFile()).isEqualTo(table);
+        assertThat(restarted.handle().damagedNodes()).containsExactly("n1");
+        assertThatThrownBy(() -> restarted.get("key"))
+                .hasCauseInstanceOf(DamagedFileException.class);
+        nodes.assertNothingFatal();
+
+        flipInKeys(node.settings());
+        assertIntact(restart(restarted));
+    }
+
+    @Test
+    void anEntryThatMeetsDamageEndsTheProcessWithTheFileAndTheRepair() throws Exception {
+        TestNode former = start(1);
+        nodes.stop(former);
+        Path table = flipInKeys(former.settings());
+        TestNode node = nodes.start("n1");
+        nodes.awaitLeader();
+
+        var _ = node.putAsync("key", "other");
+
+        await().atMost(LIMIT).until(() -> !node.fatal().isEmpty());
+        assertThat(node.fatal().getFirst())
+                .startsWith("a committed log entry can't be applied: " + table + " is damaged")
+                .contains("docs/replace-a-disk.md");
+    }
+
+    @Test
+    void aTableThatCannotBeReadEndsTheProcess() throws Exception {
+        TestNode node = start(1);
+        Path table = tableOf(database(node), "current");
+        Files.delete(table);
+        Files.createSymbolicLink(table, table);
+
+        verifier(node).verifyAll(_ -> {});
+
+        assertThat(node.fatal()).first().asString().contains("can't be read", table.toString());
+        assertThat(node.handle().health().isDamaged()).isFalse();
+    }
+
+    @Test
+    void aCheckpointIsReplacedIfOnlyItIsDamaged() throws Exception {
+        TestNode node = start(1);
+
+        for (String kind : List.of("CURRENT", "MANIFEST")) {
+            flipIn(checkpoint(node), kind);
+            verifier(node).verifyAll(_ -> {});
+            assertThat(ManifestFile.verify(checkpoint(node))).isPositive();
+
+            flipIn(checkpoint(node), kind);
+            node.put("later", kind);
+            verifier(node).verifyAll(_ -> {});
+            assertThat(ManifestFile.verify(checkpoint(node))).isPositive();
+        }
+
+        assertIntact(restart(node));
+    }
+
+    @Test
+    void aLeaderWithADamagedTableHandsOverInsteadOfSendingIt() throws Exception {
+        TestNode damaged = start(3);
+        Path table = flipInKeys(damaged.settings());
+
+        TestNode replaced = replaceDisk(otherThan(damaged));
+
+        assertIntact(replaced);
+        await().atMost(LIMIT).until(() -> table.equals(verifier(damaged).damagedFile()));
+        await().atMost(LIMIT).until(() -> nodes.awaitLeader() != damaged);
+        assertThat(replaced.put("later", VALUE)).isPositive();
+        nodes.assertNothingFatal();
+    }
+
+    @Test
+    void aLeaderReplacesADamagedCheckpointBeforeItSendsIt() throws Exception {
+        TestNode leader = start(3);
+        flipIn(checkpoint(leader), "MANIFEST");
+
+        TestNode replaced = replaceDisk(otherThan(leader));
+
+        assertIntact(replaced);
+        assertIntact(leader);
+        nodes.assertNothingFatal();
+    }
+
+    @Test
+    void theOthersKnowOfTheDamageEvenAfterTheMemberHasStopped() throws Exception {
+        TestNode damaged = start(3);
+        TestNode other = otherThan(damaged);
+        String name = damaged.settings().nodeId();
+        nodes.all().forEach(node -> node.monitorHealth(false));
+        flipIn(database(damaged), "MANIFEST");
+
+        verifier(damaged).verifyAll(_ -> {});
+
+        await().atMost(LIMIT).until(() -> damaged.handle().relayTarget() != null);
+        await().atMost(LIMIT).until(() -> other.handle().damagedNodes().contains(name));
+        nodes.stop(damaged);
+        await().atMost(LIMIT)
+                .until(() -> !other.handle().health().reaches(damaged.handle().view().raftId()));
+        assertThat(other.handle().damagedNodes()).containsExactly(name);
+        assertThat(other.put("later", VALUE)).isPositive();
+    }
+}
