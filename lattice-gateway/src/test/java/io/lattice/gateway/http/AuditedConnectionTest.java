@@ -44,7 +44,13 @@ class AuditedConnectionTest {
     void bothProtocolsNameTheCertificatesOwner() throws Exception {
         DevCertificates ca = PortFixture.authority(directory);
         TlsFiles client = ca.createClient("auditor");
-        AuditLog audit = new AuditLog(true, new RequestIds(), (_, _) -> "acme", (_, _) -> false, CallLoop::direct);
+        AuditLog audit =
+                new AuditLog(
+                        true,
+                        new RequestIds(),
+                        (_, _) -> "acme",
+                        (_, _) -> false,
+                        CallLoop::direct);
         try (PortFixture fixture =
                 PortFixture.behind(ca.createServer("n1", "n1", "localhost"), audit)) {
             fixture.grpc(client, true).range(RangeRequest.getDefaultInstance());
