@@ -6,7 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Defines how a [TestCluster] configures and starts one kind of server, such as etcd or Lattice.
 public sealed interface ServerKind
-        permits EtcdKind, LatticeKind, FewFiles, SmallHeap, CombinedNodes, ClassCache.Trainees {
+        permits EtcdKind,
+                LatticeKind,
+                LatticeAsEtcd,
+                FewFiles,
+                SmallHeap,
+                CombinedNodes,
+                ClassCache.Trainees {
 
     /// The cluster's name, nodes and certificates, as given in the nodes' configuration.
     ///
