@@ -36,7 +36,8 @@ public final class SnapshotInstallation {
         }
     }
 
-    /// Handles the last request of a transfer. No append may be in flight.
+    /// Handles the last request of a transfer. No append may be in flight. A failure after the first change of a file
+    /// ends the process.
     ///
     /// @param request carries the configuration under the snapshot's index
     /// @param syncLogFolder makes the deletion of segments durable
@@ -60,24 +61,43 @@ public final class SnapshotInstallation {
                     == StateMachineUpdater.State.RELOAD) {
                 throw new IOException("the previous snapshot is still being installed");
             }
-            RaftLog log = state.getLog();
-            if (log.contains(last)) {
+            if (state.getLog().contains(last)) {
                 commit(state, last);
-            } else if (log.getLastCommittedIndex() < last.getIndex()
-                    && log.getNextIndex() > last.getIndex()) {
-                // These entries conflict with a committed one.
-                state.truncate(last.getIndex());
-                var _ = log.truncate(last.getIndex()).join();
-                syncLogFolder.run();
             }
-            InstallSnapshotReplyProto reply =
-                    member.installSnapshot(
-                            request.toBuilder().clearLastRaftConfigurationLogEntryProto().build());
-            if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
-                state.updateConfiguration(List.of(request.getLastRaftConfigurationLogEntryProto()));
+            try {
+                return install(member, request, last, syncLogFolder);
+            } catch (IOException | RuntimeException e) {
+                // Ratis may have paused the state machine, and would never resume it.
+                if (member.getInfo().isAlive()) {
+                    var failure = new IOException("a received snapshot can't be put in place", e);
+                    member.getStateMachine().event().notifyLogFailed(failure, null);
+                }
+                throw e;
             }
-            return reply;
         }
+    }
+
+    private static InstallSnapshotReplyProto install(
+            RaftServerImpl member,
+            InstallSnapshotRequestProto request,
+            TermIndex last,
+            CheckedRunnable<IOException> syncLogFolder)
+            throws IOException {
+        ServerState state = member.getState();
+        RaftLog log = state.getLog();
+        if (log.getLastCommittedIndex() < last.getIndex() && log.getNextIndex() > last.getIndex()) {
+            // These entries conflict with a committed one.
+            state.truncate(last.getIndex());
+            var _ = log.truncate(last.getIndex()).join();
+            syncLogFolder.run();
+        }
+        InstallSnapshotReplyProto reply =
+                member.installSnapshot(
+                        request.toBuilder().clearLastRaftConfigurationLogEntryProto().build());
+        if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            state.updateConfiguration(List.of(request.getLastRaftConfigurationLogEntryProto()));
+        }
+        return reply;
     }
 
     /// Makes the snapshot needless, so that the entries which this member has acknowledged behind it stay.
