@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.EtcdLog;
 import java.io.IOException;
@@ -100,13 +101,13 @@ final class NodeRunner {
             throw e;
         } catch (IOException e) {
             // A problem with a port, directory or file. The operator needs only the message.
-            LOG.error("node {} can't start: {}", config.cluster().nodeId(), describe(e));
+            LOG.error("node {} can't start: {}", config.cluster().nodeId(), explain(e, config));
             LOG.debug("the failure in full", e);
             if (EtcdLog.startFailed(e)) {
                 return Main.DONE;
             }
         } catch (Exception e) {
-            LOG.error("node {} can't start: {}", config.cluster().nodeId(), describe(e), e);
+            LOG.error("node {} can't start: {}", config.cluster().nodeId(), explain(e, config), e);
         } finally {
             phase.compareAndSet(Phase.ACTIVE, Phase.OVER);
         }
@@ -127,6 +128,11 @@ final class NodeRunner {
         }
         LOG.info("told to stop");
         process.halt(stop(running, timeout) ? Main.DONE : Main.FAILED);
+    }
+
+    private static String explain(Exception failure, LatticeConfig config) {
+        LatticeConfig.Paths paths = config.paths();
+        return FileFailures.locate(describe(failure), paths.dataDir(), paths.walDir());
     }
 
     /// Returns the messages of a failure and its causes, without repetitions.

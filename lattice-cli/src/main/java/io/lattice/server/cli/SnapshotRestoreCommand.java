@@ -4,12 +4,14 @@ import com.google.protobuf.ByteString;
 import io.lattice.cli.backup.restore.RestoreClaim;
 import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.statemachine.backup.KeyspaceRestore;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.backup.UnappliedWrites;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
@@ -97,6 +99,20 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         if (walDirectory != null) {
             RestoreClaim.requireEmpty("--wal-dir", walDirectory);
         }
+        try {
+            restore(dataDirectory);
+        } catch (IOException | UncheckedIOException e) {
+            String message = String.valueOf(e.getMessage());
+            String located = FileFailures.locate(message, path, dataDirectory);
+            if (located.equals(message)) {
+                throw e;
+            }
+            throw new IOException(located, e);
+        }
+        return Main.DONE;
+    }
+
+    private void restore(Path dataDirectory) throws IOException {
         try (RestoreClaim claim = RestoreClaim.take(dataDirectory);
                 SnapshotFile file = SnapshotFile.open(path)) {
             boolean mayLackWrites = !file.hasDigest() && !UnappliedWrites.requireNone(file);
@@ -129,7 +145,6 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 warnOfUncheckedLog();
             }
         }
-        return Main.DONE;
     }
 
     private void report(KeyspaceRestore.Restored restored, Path dataDirectory) {

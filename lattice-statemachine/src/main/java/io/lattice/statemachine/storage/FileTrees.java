@@ -78,6 +78,8 @@ public final class FileTrees {
                 for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
                     out.write(buffer, 0, count);
                 }
+            } catch (IOException e) {
+                throw naming(file, e);
             }
             sync(scratch);
             moveOver(scratch, file);
@@ -166,7 +168,17 @@ public final class FileTrees {
             return true;
         } catch (ClosedByInterruptException e) {
             return false;
+        } catch (IOException e) {
+            throw naming(path, e);
         }
+    }
+
+    /// Adds the file to the failure of a write or an fsync, which has only the system's reason.
+    private static IOException naming(Path file, IOException failure) {
+        if (failure.getClass() != IOException.class) {
+            return failure;
+        }
+        return new IOException(file + " can't be written: " + failure.getMessage(), failure);
     }
 
     /// Fsyncs `root` and all files and folders below it.

@@ -10,9 +10,17 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Explains failures of file operations. Several of Java's exceptions name only the file.
 public final class FileFailures {
+    /// The system's texts for a disk without room.
+    private static final List<String> FULL =
+            List.of("No space left on device", "Disk quota exceeded");
+
+    /// The system's texts for a disk that fails.
+    private static final List<String> FAILING =
+            List.of("Input/output error", "Read-only file system");
 
     private FileFailures() {}
 
@@ -29,10 +37,20 @@ public final class FileFailures {
         };
     }
 
+    /// Returns the description of a failure with the places that may have caused it, if it blames a
+    /// disk and names none of them. Java gives no file for a failed read, write or fsync.
+    public static String locate(String description, Path one, Path other) {
+        boolean ofDisk = Stream.concat(FULL.stream(), FAILING.stream()).anyMatch(description::contains);
+        boolean located = description.contains(one.toString()) || description.contains(other.toString());
+        return ofDisk && !located
+                ? "%s; check the disks of %s and %s".formatted(description, one, other)
+                : description;
+    }
+
     /// Throws an exception that names an option and its path, if a failure is due to a full disk.
     public static void throwIfFull(Exception failure, String option, Path path) throws IOException {
         String text = String.valueOf(Throwables.getRootCause(failure).getMessage());
-        for (String reason : List.of("No space left on device", "Disk quota exceeded")) {
+        for (String reason : FULL) {
             if (text.contains(reason)) {
                 throw new IOException(
                         "%s: found %s, which ran full (%s); allowed a place with room for three times the stored data, plus 100 MB"
