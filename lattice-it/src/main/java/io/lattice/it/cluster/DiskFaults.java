@@ -6,11 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
-/// Injects failing or hanging disk syncs into individual server processes. A small preloaded C
-/// library intercepts `fsync`, `fdatasync` and `sync_file_range`. This requires gcc and a server
-/// that calls libc, which Go programs such as etcd do not. Thread-safe.
+/// Makes the file operations of individual server processes fail or hang, and records them. A
+/// preloaded C library intercepts the calls. This requires gcc and a server that calls libc, which
+/// Go programs such as etcd do not. Thread-safe.
 public final class DiskFaults {
     private static final String NAME = "disk_fault";
 
@@ -24,12 +26,19 @@ public final class DiskFaults {
         this.javaOptions = javaOptions;
     }
 
-    /// The behavior of a disk sync while a fault is active.
+    /// The behavior of an operation while a fault is active.
     public enum Mode {
         /// Reports an I/O error, every time.
         FAIL("fail"),
         /// Reports an I/O error once, and passes from then on, as Linux does it.
         FAIL_ONCE("fail-once"),
+        /// Transfers only half of its bytes, once.
+        SHORT("short"),
+        /// Finds the disk full, as every later creation and write does. A write still
+        /// stores half of its bytes. Each folder in the node's directory counts as a disk.
+        FILL("fill"),
+        /// Passes, and is only added to the journal.
+        RECORD("record"),
         /// Doesn't return before the fault is healed.
         HANG("hang");
 
@@ -37,6 +46,38 @@ public final class DiskFaults {
 
         Mode(String text) {
             this.text = text;
+        }
+    }
+
+    /// What a process does to a file or a folder.
+    public enum Operation {
+        CREATE,
+        WRITE,
+        FSYNC,
+        RENAME,
+        LINK,
+        UNLINK,
+        /// Changes the size, or reserves space.
+        TRUNCATE,
+        READ,
+        /// Matches every operation.
+        ANY;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /// An operation that has met a fault or was recorded.
+    ///
+    /// @param file the destination, if the operation has two paths
+    public record Access(Operation operation, Path file) {
+        private static Access parse(String line) {
+            int space = line.indexOf(' ');
+            return new Access(
+                    Operation.valueOf(line.substring(0, space).toUpperCase(Locale.ROOT)),
+                    Path.of(line.substring(space + 1)));
         }
     }
 
@@ -69,10 +110,18 @@ public final class DiskFaults {
     ///
     /// @param pattern a shell pattern for absolute paths, in which `*` matches slashes too
     public void inject(NodeSpec node, Mode mode, String pattern) {
+        inject(node, mode, Operation.FSYNC, pattern);
+    }
+
+    /// Injects a fault into one operation on the node's files, and empties the node's journal.
+    ///
+    /// @param pattern an extended shell pattern for absolute paths
+    public void inject(NodeSpec node, Mode mode, Operation operation, String pattern) {
         Path next = control(node).resolveSibling("disk-fault.next");
         try {
             Files.createDirectories(node.directory());
-            Files.writeString(next, mode.text + " " + pattern + "\n");
+            Files.writeString(journalFile(node), "");
+            Files.writeString(next, "%s %s %s\n".formatted(mode.text, operation, pattern));
             Files.move(next, control(node), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -86,6 +135,22 @@ public final class DiskFaults {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /// Returns the operations that the latest fault has met so far, in their order.
+    public List<Access> journal(NodeSpec node) {
+        try {
+            String text = Files.readString(journalFile(node));
+            // The node may be writing the last line.
+            String whole = text.substring(0, text.lastIndexOf('\n') + 1);
+            return whole.lines().map(Access::parse).toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Path journalFile(NodeSpec node) {
+        return node.directory().resolve("disk-fault.journal");
     }
 
     private static Path control(NodeSpec node) {

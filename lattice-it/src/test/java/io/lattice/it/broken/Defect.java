@@ -146,7 +146,21 @@ enum Defect {
     /// A tenant switches from an etcd without fencing it.
     UNFENCED_ETCD(
             new Detour(
-                    "io.lattice.server.adoption.Switchover", "SourceFence.raise", "raiseNoFence"));
+                    "io.lattice.server.adoption.Switchover", "SourceFence.raise", "raiseNoFence")),
+
+    /// The log writer goes on after a failed task, if Ratis thinks that harmless.
+    IGNORED_LOG_FAILURE(
+            new Detour(
+                    "org.apache.ratis.server.raftlog.segmented.LogTasks",
+                    "StateMachine$EventApi.notifyLogFailed",
+                    "ignoreFailure")),
+
+    /// A term file whose write has failed replaces the good one.
+    TORN_TERM_FILE(
+            new Detour(
+                    "org.apache.ratis.server.storage.MetaFiles",
+                    "AtomicFileOutputStream.abort",
+                    "closeInstead"));
 
     private final List<Detour> detours;
 

@@ -18,6 +18,7 @@ import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -210,4 +211,10 @@ public final class Replacements {
     public static void compareNothing(Object turn, long revision) {}
 
     public static void raiseNoFence(Object member, long fence) {}
+
+    public static void ignoreFailure(Object events, Throwable cause, Object entry) {}
+
+    public static void closeInstead(OutputStream file) throws IOException {
+        file.close();
+    }
 }

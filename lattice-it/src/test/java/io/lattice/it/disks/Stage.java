@@ -1,0 +1,61 @@
+package io.lattice.it.disks;
+
+import io.lattice.it.cluster.DiskFaults;
+import io.lattice.it.disks.Play.Outcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps a scenario's servers from one play to the next, and replaces them after a play has failed.
+final class Stage implements AutoCloseable {
+    /// The plays within which an operation has to occur again.
+    private static final int PLAYS_MAX = 3;
+
+    private final ScenarioKind kind;
+    private final Path directory;
+    private final DiskFaults disk;
+    private @Nullable Scenario scenario;
+    private int setUps;
+
+    Stage(ScenarioKind kind, Path directory, DiskFaults disk) {
+        this.kind = kind;
+        this.directory = directory;
+        this.disk = disk;
+    }
+
+    List<Combination> record() throws IOException {
+        return new Play(scenario()).record();
+    }
+
+    Outcome play(Combination fault) throws IOException {
+        try {
+            Outcome outcome = Outcome.NOT_REACHED;
+            for (int i = 0; i < PLAYS_MAX && outcome == Outcome.NOT_REACHED; i++) {
+                outcome = new Play(scenario()).with(fault);
+            }
+            return outcome;
+        } catch (AssertionError | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private Scenario scenario() throws IOException {
+        if (scenario == null) {
+            Path own = directory.resolve("%s-%d".formatted(kind, ++setUps));
+            scenario = kind.create(new Scenario.Site(own, disk));
+            scenario.setUp();
+        }
+        return scenario;
+    }
+
+    @Override
+    public void close() throws IOException {
+        Scenario ended = scenario;
+        scenario = null;
+        if (ended != null) {
+            ended.close();
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.lattice.it.disks;
+
+import io.grpc.StatusRuntimeException;
+import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.DiskFaults;
+import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.NodeClient;
+import io.lattice.it.cluster.NodeSpec;
+import io.lattice.it.cluster.ServerProcess;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+
+/// The node whose disk fails. Each of its processes has a log of its own, beside its directory.
+final class Victim implements AutoCloseable {
+    static final Duration LIMIT = Duration.ofSeconds(60);
+
+    private final NodeSpec node;
+    private final NodeClient client;
+    private final DiskFaults disk;
+    private List<String> command;
+    private ServerProcess process;
+    private int starts;
+
+    /// Takes the first node of a cluster, which must not start that node itself.
+    Victim(TestCluster cluster, DiskFaults disk) {
+        this.node = cluster.node(0);
+        this.client = cluster.client(0);
+        this.disk = disk;
+        this.command = lattice("start", "--config", node.config());
+    }
+
+    /// Returns a command line of the program under test.
+    static List<String> lattice(Object... arguments) {
+        List<String> command = new ArrayList<>(Tools.lattice());
+        Stream.of(arguments).map(Object::toString).forEach(command::add);
+        return command;
+    }
+
+    NodeSpec node() {
+        return node;
+    }
+
+    NodeClient client() {
+        return client;
+    }
+
+    DiskFaults disk() {
+        return disk;
+    }
+
+    ServerProcess process() {
+        return process;
+    }
+
+    List<String> command() {
+        return command;
+    }
+
+    void useCommand(List<String> other) {
+        command = other;
+    }
+
+    void start() {
+        Path log = node.directory().resolveSibling("victim-%d.log".formatted(++starts));
+        process =
+                ServerProcess.start(
+                        node.name(), command, new LatticeKind("", disk).environment(node), log);
+    }
+
+    boolean hasEnded() {
+        return process == null || !process.isAlive();
+    }
+
+    boolean serves() {
+        try {
+            return client.linearizableProbe().getHeader().getRevision() > 0;
+        } catch (StatusRuntimeException notYet) {
+            return false;
+        }
+    }
+
+    /// Waits for a condition, and fails at once if the process ends.
+    void await(String what, Callable<Boolean> condition) {
+        awaitOrEnd(what, condition);
+        if (hasEnded()) {
+            throw new AssertionError(
+                    "the node has ended on a healthy disk before " + what + "\n" + logTail());
+        }
+    }
+
+    void awaitOrEnd(String what, Callable<Boolean> condition) {
+        Await.until(what, LIMIT, () -> hasEnded() || condition.call(), this::logTail);
+    }
+
+    void startAndAwait() {
+        start();
+        await("it serves", this::serves);
+    }
+
+    String logTail() {
+        return process == null ? "" : process.logTail(30);
+    }
+
+    long countInLog(String text) {
+        return process.logText().lines().filter(line -> line.contains(text)).count();
+    }
+
+    void kill() {
+        if (process != null) {
+            process.kill();
+        }
+    }
+
+    /// Kills the node, and deletes all its folders.
+    void wipe() throws IOException {
+        kill();
+        try (Stream<Path> entries = Files.list(node.directory())) {
+            entries.filter(Files::isDirectory).toList().forEach(TestCluster::deleteTree);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        wipe();
+    }
+}
