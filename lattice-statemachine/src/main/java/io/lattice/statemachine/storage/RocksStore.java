@@ -135,7 +135,8 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             return RocksFailures.translateRead(directory, failure);
         }
         String found = String.valueOf(cause.getMessage());
-        if (found.contains("LOCK")) {
+        // A lock file that cannot even be opened is the disk's failure.
+        if (found.contains("LOCK") && !found.contains("open a file for lock")) {
             return new StorageException(
                     "the store in " + directory + " is in use by another process (" + found + ")",
                     cause);
