@@ -98,7 +98,8 @@ final class NodeInGroup {
                     KVGrpc.newFutureStub(victim.client().channel())
                             .withDeadlineAfter(5, TimeUnit.SECONDS)
                             .put(Writes.request(key, ByteString.copyFrom(new byte[bytes])));
-            Await.until(key + " is in the log", Duration.ofSeconds(2), () -> segments.newestHas(key));
+            Await.until(
+                    key + " is in the log", Duration.ofSeconds(2), () -> segments.newestHas(key));
         }
 
         @Override

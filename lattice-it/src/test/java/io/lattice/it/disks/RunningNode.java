@@ -85,7 +85,8 @@ final class RunningNode {
 
         @Override
         boolean advance() throws IOException {
-            return isPurged() || (writes.put(writer()) && Writes.ballast(writer(), 5) && isPurged());
+            return isPurged()
+                    || (writes.put(writer()) && Writes.ballast(writer(), 5) && isPurged());
         }
     }
 

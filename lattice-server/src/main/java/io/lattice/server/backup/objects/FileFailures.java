@@ -40,8 +40,10 @@ public final class FileFailures {
     /// Returns the description of a failure with the places that may have caused it, if it blames a
     /// disk and names none of them. Java gives no file for a failed read, write or fsync.
     public static String locate(String description, Path one, Path other) {
-        boolean ofDisk = Stream.concat(FULL.stream(), FAILING.stream()).anyMatch(description::contains);
-        boolean located = description.contains(one.toString()) || description.contains(other.toString());
+        boolean ofDisk =
+                Stream.concat(FULL.stream(), FAILING.stream()).anyMatch(description::contains);
+        boolean located =
+                description.contains(one.toString()) || description.contains(other.toString());
         return ofDisk && !located
                 ? "%s; check the disks of %s and %s".formatted(description, one, other)
                 : description;

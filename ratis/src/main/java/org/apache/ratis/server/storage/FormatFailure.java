@@ -11,6 +11,7 @@ final class FormatFailure {
     private FormatFailure() {}
 
     /// Ratis calls this hook (`patches.txt`) instead of logging the warning.
+    @SuppressWarnings("DoNotCallSuggester") // It is called so that it throws.
     static void raise(Logger unused, String message, Throwable cause) throws IOException {
         throw new IOException(message, cause);
     }
