@@ -69,7 +69,7 @@ public final class DirectorySwap implements AutoCloseable {
 
     private void discard() throws IOException {
         FileTrees.delete(folder.resolve(UNFINISHED));
-        if (Files.exists(folder.resolve(FINISHED))) {
+        if (FileTrees.exists(folder.resolve(FINISHED))) {
             // A partly deleted directory must not carry the name of a complete one.
             move(folder.resolve(FINISHED), folder.resolve(UNFINISHED));
             FileTrees.delete(folder.resolve(UNFINISHED));
@@ -111,16 +111,16 @@ public final class DirectorySwap implements AutoCloseable {
     /// Takes the last step if all earlier ones are done.
     static void finishInterrupted(Path folder) throws IOException {
         Path member = folder.resolve(DataFolder.MEMBER);
-        if (Files.exists(folder.resolve(FINISHED)) && !Files.exists(member)) {
+        if (FileTrees.exists(folder.resolve(FINISHED)) && !FileTrees.exists(member)) {
             move(folder.resolve(FINISHED), member);
         }
     }
 
     /// Appends the lowest free number to a directory's name, if the directory exists.
     private static void moveAside(Path directory) throws IOException {
-        for (int number = 1; Files.exists(directory); number++) {
+        for (int number = 1; FileTrees.exists(directory); number++) {
             Path aside = directory.resolveSibling(directory.getFileName() + "." + number);
-            if (!Files.exists(aside)) {
+            if (!FileTrees.exists(aside)) {
                 move(directory, aside);
             }
         }
@@ -135,7 +135,7 @@ public final class DirectorySwap implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (lock) {
-            if (Files.exists(member)) {
+            if (FileTrees.exists(member)) {
                 discard();
             }
             Files.deleteIfExists(folder.resolve(LOCK));

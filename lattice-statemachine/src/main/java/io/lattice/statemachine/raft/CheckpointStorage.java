@@ -180,7 +180,7 @@ final class CheckpointStorage implements StateMachineStorage {
         placing = List.of();
         deleteReplacedSnapshots();
         FileTrees.delete(databaseNew());
-        if (Files.exists(databaseOld()) && !Files.exists(database())) {
+        if (FileTrees.exists(databaseOld()) && !FileTrees.exists(database())) {
             // The process died between the two renames of replaceDatabase. The checkpoint still
             // exists and will be installed again.
             Files.move(databaseOld(), database());
@@ -252,7 +252,7 @@ final class CheckpointStorage implements StateMachineStorage {
     /// followers.
     void publish(Path made, LogPosition position) throws IOException {
         Path target = snapshots().resolve(Checkpoint.name(position));
-        if (Files.exists(target)) {
+        if (FileTrees.exists(target)) {
             FileTrees.delete(made);
         } else {
             FileTrees.syncAll(made);
@@ -367,7 +367,7 @@ final class CheckpointStorage implements StateMachineStorage {
         }
         FileTrees.syncAll(databaseNew());
         FileTrees.delete(databaseOld());
-        if (Files.exists(database())) {
+        if (FileTrees.exists(database())) {
             Files.move(database(), databaseOld());
         }
         Files.move(databaseNew(), database());
