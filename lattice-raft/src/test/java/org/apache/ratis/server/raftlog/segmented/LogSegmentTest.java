@@ -110,6 +110,23 @@ class LogSegmentTest {
         }
     }
 
+    @Test
+    void aTruncationThatWasInterruptedBeforeItsRenameIsCompleted() throws Exception {
+        Path renamed;
+        try (SegmentedRaftLog log = reopenedWith(10)) {
+            log.truncate(5).join();
+            expected.subList(5, 10).clear();
+            renamed = log.getRaftLogCache().getSegment(0).getFile().toPath();
+        }
+        Path former = Files.move(renamed, renamed.resolveSibling("log_0-9"));
+
+        try (SegmentedRaftLog log = open()) {
+            assertHoldsExpected(log);
+            assertThat(log.getRaftLogCache().getSegment(0).getFile()).exists();
+            assertThat(former).doesNotExist();
+        }
+    }
+
     private SegmentedRaftLog reopenedWith(int entries) throws IOException {
         try (SegmentedRaftLog log = open()) {
             append(log, new Random(0), entries).forEach(CompletableFuture::join);

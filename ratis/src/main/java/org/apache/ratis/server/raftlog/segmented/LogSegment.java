@@ -131,6 +131,11 @@ public final class LogSegment {
             FileUtils.truncateFile(path, segment.file.bytes());
         }
         segment.endAt(segment.startIndex + count - 1);
+        if (!name.isOpen() && segment.getEndIndex() != name.getEndIndex()) {
+            // A truncation was interrupted before its rename. A purge will look for the new name.
+            FileUtils.move(path, segment.getFile());
+            segment.file.expectName(segment.getFile());
+        }
         return segment;
     }
 
