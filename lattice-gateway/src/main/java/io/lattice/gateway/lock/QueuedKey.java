@@ -7,6 +7,7 @@ import io.lattice.gateway.auth.Credentials;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,12 +47,21 @@ record QueuedKey(ByteString key, QueueTicket.Entry entry, Step<?> removal) {
         } catch (InterruptedException e) {
             remove();
             throw e;
-        } catch (StatusRuntimeException e) {
-            if (!Refusal.FENCED.text().equals(e.getStatus().getDescription())) {
+        } catch (RuntimeException e) {
+            if (!isFence(e)) {
                 remove();
             }
             throw e;
         }
+    }
+
+    private static boolean isFence(RuntimeException failure) {
+        return switch (failure) {
+            case RefusalException e -> e.refusal() == Refusal.FENCED;
+            case StatusRuntimeException e ->
+                    Refusal.FENCED.text().equals(e.getStatus().getDescription());
+            default -> false;
+        };
     }
 
     /// Removes the key as root, because the call may have failed for want of a permission. A pending
