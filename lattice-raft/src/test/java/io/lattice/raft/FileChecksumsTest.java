@@ -57,7 +57,7 @@ class FileChecksumsTest {
         new TermFile(root).verify();
 
         assertThat(unchecked(file)).isEqualTo(before);
-        BitFlips.assertEachIsRefused(file, new TermFile(root)::verify);
+        EveryBit.assertEachIsRefused(file, new TermFile(root)::verify);
         new TermFile(root).verify();
     }
 
@@ -86,7 +86,7 @@ class FileChecksumsTest {
 
         // Equality includes unknown fields, which an earlier version would pass on.
         assertThat(LogEntryProto.parseFrom(Files.readAllBytes(stored.file()))).isEqualTo(entry);
-        BitFlips.assertEachIsRefused(stored.file(), stored::verify);
+        EveryBit.assertEachIsRefused(stored.file(), stored::verify);
         stored.verify();
     }
 
@@ -106,7 +106,7 @@ class FileChecksumsTest {
         for (Path directory : directories) {
             Path file = directory.resolve("IDENTITY");
             assertThat(unchecked(file)).isEqualTo(before);
-            BitFlips.assertEachIsRefused(file, () -> RaftIdentity.open(settings).close());
+            EveryBit.assertEachIsRefused(file, () -> RaftIdentity.open(settings).close());
         }
     }
 
@@ -123,8 +123,8 @@ class FileChecksumsTest {
                 .isEqualTo("forced-1")
                 .isEqualTo(state.origin());
         assertThat(state.term()).isEqualTo(7);
-        BitFlips.assertEachIsRefused(origin, state::origin);
-        BitFlips.assertEachIsRefused(term, state::term);
+        EveryBit.assertEachIsRefused(origin, state::origin);
+        EveryBit.assertEachIsRefused(term, state::term);
     }
 
     @Test
@@ -138,6 +138,6 @@ class FileChecksumsTest {
             }
         }
 
-        BitFlips.assertEachIsRefused(file, () -> LogEntries.read(root, _ -> {}));
+        EveryBit.assertEachIsRefused(file, () -> LogEntries.read(root, _ -> {}));
     }
 }

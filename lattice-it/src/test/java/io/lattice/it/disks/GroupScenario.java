@@ -80,7 +80,7 @@ abstract class GroupScenario extends Scenario {
     @Override
     void afterKill() throws IOException {
         if (confirming) {
-            String log = new Segments(victim.node()).content();
+            String log = new LogFiles(victim.node()).content();
             assertThat(writes.acknowledged().stream().filter(key -> !log.contains(key)))
                     .as("writes that the node has confirmed, but that are not in its log")
                     .isEmpty();

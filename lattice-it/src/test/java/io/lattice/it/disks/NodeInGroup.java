@@ -46,7 +46,7 @@ final class NodeInGroup {
         /// More than three ballast entries leave in a segment, but few enough to overlap.
         private static final int SEGMENT_OPENER_BYTES = 100_000;
 
-        private final Segments segments = new Segments(victim.node());
+        private final LogFiles segments = new LogFiles(victim.node());
         private final boolean ownSegment;
         private int strays;
 
@@ -147,7 +147,7 @@ final class NodeInGroup {
         }
 
         private long firstEntry(int node) throws IOException {
-            return new Segments(cluster.node(node)).starts().getFirst();
+            return new LogFiles(cluster.node(node)).starts().getFirst();
         }
 
         @Override

@@ -8,7 +8,7 @@ final class RunningNode {
 
     /// The log outgrows its segment.
     static final class NewSegment extends Scenario {
-        private final Segments segments = new Segments(victim.node());
+        private final LogFiles segments = new LogFiles(victim.node());
         private long newest;
 
         NewSegment(Site site) {
@@ -30,7 +30,7 @@ final class RunningNode {
 
     /// Work that ends when the node deletes the segments that a checkpoint covers.
     private abstract static class UntilPurged extends Scenario {
-        private final Segments segments = new Segments(victim.node());
+        private final LogFiles segments = new LogFiles(victim.node());
         private final String folder;
         private long oldest;
 

@@ -2,7 +2,7 @@ package io.lattice.server.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lattice.raft.BitFlips;
+import io.lattice.raft.EveryBit;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -18,9 +18,9 @@ class MembersFileTest {
         MembersFile.Known known = file.read().orElseThrow();
 
         file.addChecksum();
-        BitFlips.assertEachIsRefused(path, file::read);
+        EveryBit.assertEachIsRefused(path, file::read);
         file.write(known);
-        BitFlips.assertEachIsRefused(path, file::read);
+        EveryBit.assertEachIsRefused(path, file::read);
 
         assertThat(file.read()).contains(known);
     }

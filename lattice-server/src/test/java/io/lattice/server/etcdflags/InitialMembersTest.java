@@ -3,7 +3,7 @@ package io.lattice.server.etcdflags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lattice.raft.BitFlips;
+import io.lattice.raft.EveryBit;
 import io.lattice.server.config.InitialState;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
@@ -95,7 +95,7 @@ class InitialMembersTest {
         assertThat(after.members()).isEqualTo(before.members());
         assertThat(after.token()).isEqualTo("first");
         for (String name : List.of(InitialMembers.MEMBERS, InitialMembers.TOKEN)) {
-            BitFlips.assertEachIsRefused(
+            EveryBit.assertEachIsRefused(
                     folder.resolve(name), () -> InitialMembers.kept(folder, Optional.empty()));
         }
     }
@@ -104,7 +104,7 @@ class InitialMembersTest {
     void aDamagedNoteIsNoDatabaseOfEtcd() throws Exception {
         DataFolder.mark(directory);
 
-        BitFlips.forEach(
+        EveryBit.forEach(
                 directory.resolve("member/snap/db"),
                 bit -> assertThat(DataFolder.isOfEtcd(directory)).as("bit %d", bit).isFalse());
     }

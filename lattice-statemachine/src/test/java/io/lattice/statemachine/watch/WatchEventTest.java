@@ -36,6 +36,8 @@ class WatchEventTest extends WatchHubFixture {
         for (Stream stream : live) {
             stream.subscriber.take().forEach(batch -> events.add(batch.events().getLast()));
         }
+        // Each stream's first batch has only the older event, to keep the order of the revisions.
+        events.removeIf(event -> event.revision() < revision());
         behind.subscriber.catchUpFromRecent().forEach(batch -> events.addAll(batch.events()));
 
         assertThat(events).hasSize(5);

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /// Looks at a node's Raft log as files, without the product's help. A method may throw while the
 /// node renames or deletes a segment.
-record Segments(NodeSpec node) {
+record LogFiles(NodeSpec node) {
     private List<Path> files(String prefix) throws IOException {
         try (Stream<Path> tree = Files.walk(node.directory().resolve("wal"))) {
             return tree.filter(file -> file.getFileName().toString().startsWith(prefix)).toList();

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /// Flips each bit of a small file in turn.
-public final class BitFlips {
-    private BitFlips() {}
+public final class EveryBit {
+    private EveryBit() {}
 
     /// What must hold while a bit is flipped.
     @FunctionalInterface
