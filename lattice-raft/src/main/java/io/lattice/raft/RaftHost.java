@@ -23,10 +23,10 @@ import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RatisServer;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.StoreVerifier;
+import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -238,7 +238,8 @@ public final class RaftHost implements AutoCloseable {
     /// Returns whether this node has a store of the group, that is, it once opened the group and
     /// has not left it.
     public boolean hasDataOf(GroupSettings group) {
-        return Files.exists(group.storeDirectory(parts.settings().node().dataDirectory()));
+        return FileTrees.existsUnchecked(
+                group.storeDirectory(parts.settings().node().dataDirectory()));
     }
 
     /// Looks up this process's group members for Ratis and for requests from other nodes.

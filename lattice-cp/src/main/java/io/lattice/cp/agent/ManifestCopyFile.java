@@ -115,7 +115,7 @@ final class ManifestCopyFile {
     ///
     /// @throws IOException if the file cannot be read or differs from what was stored
     @Nullable Loaded load() throws IOException {
-        if (!Files.exists(file)) {
+        if (Files.notExists(file)) {
             return null;
         }
         byte[] bytes = Files.readAllBytes(file);

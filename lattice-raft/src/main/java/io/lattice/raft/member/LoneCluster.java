@@ -97,7 +97,7 @@ public record LoneCluster(
     }
 
     private boolean hasData(GroupSettings group) {
-        return Files.exists(store(group)) || group.restoredState(settings).isWaiting();
+        return FileTrees.existsUnchecked(store(group)) || group.restoredState(settings).isWaiting();
     }
 
     /// Returns the groups that no other running node has; there is at least one. A node that has

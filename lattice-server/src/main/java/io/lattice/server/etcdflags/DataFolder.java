@@ -5,6 +5,7 @@ import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,12 +56,12 @@ public final class DataFolder {
         Path folder = workingDirectory.resolve(name).normalize();
         try {
             DirectorySwap.finishInterrupted(folder);
-            if (isOfEtcd(folder) && (isFlat(folder) || Files.exists(store(folder)))) {
+            if (isOfEtcd(folder) && (isFlat(folder) || FileTrees.exists(store(folder)))) {
                 throw OptionException.of(
                         "--data-dir: found files of etcd in %s and data of Lattice in %s; allowed one of them. Nothing was changed. To restore a snapshot, run etcdutl snapshot restore into an empty directory"
                                 .formatted(folder.resolve(MEMBER), store(folder)));
             }
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             throw OptionException.of("--data-dir: %s cannot be used: %s".formatted(folder, e));
         }
         return folder;
@@ -69,7 +70,7 @@ public final class DataFolder {
     /// Returns whether the directory holds the data of a real etcd.
     static boolean isOfEtcd(Path folder) throws IOException {
         Path database = database(folder);
-        if (!Files.isRegularFile(database)) {
+        if (!FileTrees.exists(database) || FileTrees.isDirectory(database)) {
             return EtcdDirectory.hasLog(folder.resolve(MEMBER).resolve(LOG));
         }
         try (InputStream in = Files.newInputStream(database)) {
@@ -113,7 +114,7 @@ public final class DataFolder {
                         STORE + "/" + RestoredState.FOLDER,
                         InitialMembers.MEMBERS,
                         InitialMembers.TOKEN)
-                .anyMatch(name -> Files.exists(folder.resolve(name)));
+                .anyMatch(name -> FileTrees.existsUnchecked(folder.resolve(name)));
     }
 
     /// Returns the directory that holds the member's state.
@@ -137,7 +138,7 @@ public final class DataFolder {
         Path given = walDirectory.normalize();
         Path beside = given.resolve(LOG_BESIDE_ETCD);
         try {
-            boolean isShared = Files.isDirectory(beside) || EtcdDirectory.hasLog(given);
+            boolean isShared = FileTrees.isDirectory(beside) || EtcdDirectory.hasLog(given);
             return isShared && !given.startsWith(folder.resolve(MEMBER)) ? beside : given;
         } catch (IOException e) {
             throw OptionException.of("--wal-dir: %s cannot be used: %s".formatted(given, e));
@@ -154,7 +155,7 @@ public final class DataFolder {
 
     static void markHome(Path home) throws IOException {
         Path note = home.resolve(DATABASE);
-        if (!Files.exists(note)) {
+        if (!FileTrees.exists(note)) {
             FileTrees.createPrivateDirectory(home);
             FileTrees.createPrivateDirectory(home.resolve(LOG));
             FileTrees.createPrivateDirectory(note.resolveSibling(""));

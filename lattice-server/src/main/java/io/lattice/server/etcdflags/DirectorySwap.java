@@ -58,7 +58,7 @@ public final class DirectorySwap implements AutoCloseable {
         Path member = folder.resolve(DataFolder.MEMBER);
         for (Path part : List.of(member, member.resolve("snap"), member.resolve("wal"))) {
             if (Files.isSymbolicLink(part)
-                    || (Files.exists(part)
+                    || (FileTrees.exists(part)
                             && !Files.getFileStore(part).equals(Files.getFileStore(folder)))) {
                 throw new IOException(
                         "found a link or a mount at %s; allowed a plain directory. Put the volume at --data-dir itself, or give a separate volume for the log as --wal-dir"
@@ -99,7 +99,7 @@ public final class DirectorySwap implements AutoCloseable {
         Path original = folder.resolve(ORIGINAL);
         FileTrees.syncAll(folder.resolve(UNFINISHED));
         move(folder.resolve(UNFINISHED), folder.resolve(FINISHED));
-        if (Files.exists(original.resolve(DataFolder.MEMBER), LinkOption.NOFOLLOW_LINKS)) {
+        if (!Files.notExists(original.resolve(DataFolder.MEMBER), LinkOption.NOFOLLOW_LINKS)) {
             moveAside(original);
         }
         FileTrees.createPrivateDirectory(original);

@@ -12,7 +12,6 @@ import io.lattice.statemachine.storage.BlankChecksum;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -169,8 +168,8 @@ public final class InitialMembers {
     /// @param members the members, each as NAME=URL
     /// @param token the cluster token; empty to let the first start determine it
     public static void leave(Path folder, List<String> members, String token) throws IOException {
-        Files.write(folder.resolve(MEMBERS), MemberListCodec.encode(members));
-        Files.write(folder.resolve(TOKEN), BlankChecksum.encode(token));
+        FileTrees.write(folder.resolve(MEMBERS), MemberListCodec.encode(members));
+        FileTrees.write(folder.resolve(TOKEN), BlankChecksum.encode(token));
     }
 
     /// Moves the output of `lattice snapshot restore` into the member's store, and saves the members

@@ -41,7 +41,7 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
                         folder.resolve("server/server.key"),
                         null);
         try {
-            Path made = Files.exists(folder) ? null : outermostMissing(folder);
+            Path made = FileTrees.exists(folder) ? null : outermostMissing(folder);
             FileTrees.createPrivateDirectory(folder);
             Files.deleteIfExists(files.chain());
             Files.deleteIfExists(files.key());
@@ -67,9 +67,9 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
                 .toList();
     }
 
-    private static Path outermostMissing(Path folder) {
+    private static Path outermostMissing(Path folder) throws IOException {
         Path parent = folder.getParent();
-        return parent == null || Files.exists(parent) ? folder : outermostMissing(parent);
+        return parent == null || FileTrees.exists(parent) ? folder : outermostMissing(parent);
     }
 
     /// Deletes the generated files and directories. Called if the member cannot start after all.

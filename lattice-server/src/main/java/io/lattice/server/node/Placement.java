@@ -5,10 +5,10 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LatticeConfig.ControlPlaneMode;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,7 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
                             GroupSettings.storeDirectory(
                                     config.paths().dataDir(),
                                     groupId(cluster.name(), name, members));
-                    if (!members.hasNode(self.nodeId()) && Files.exists(store)) {
+                    if (!members.hasNode(self.nodeId()) && FileTrees.existsUnchecked(store)) {
                         placements.add(new Placement(name, members, self));
                     }
                 });

@@ -1,6 +1,7 @@
 package io.lattice.statemachine.backup;
 
 import com.google.protobuf.ByteString;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -67,7 +68,7 @@ final class EtcdWal {
 
     /// Returns the log in a directory, if there is one.
     static Optional<EtcdWal> in(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
+        if (!FileTrees.isDirectory(directory)) {
             return Optional.empty();
         }
         try (Stream<Path> all = Files.list(directory)) {

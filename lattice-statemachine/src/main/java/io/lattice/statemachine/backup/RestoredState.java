@@ -80,7 +80,7 @@ public final class RestoredState {
         String restored = folderOfGroup(name);
         return new RestoredState(
                 dataDirectory,
-                Files.exists(dataDirectory.resolve(restored))
+                FileTrees.existsUnchecked(dataDirectory.resolve(restored))
                         ? restored
                         : FOLDER + "-" + group.getFileName(),
                 group);
@@ -115,7 +115,7 @@ public final class RestoredState {
 
     /// Returns whether this restored state exists and is waiting to be used.
     public boolean isWaiting() {
-        return Files.exists(waiting);
+        return FileTrees.existsUnchecked(waiting);
     }
 
     /// A callback that creates the store of a restored state.
@@ -145,7 +145,7 @@ public final class RestoredState {
                 dataDirectory.resolve(FOLDER),
                 origin,
                 database -> {
-                    Files.write(
+                    FileTrees.write(
                             database.resolveSibling(TERM),
                             BlankChecksum.encode(Long.toString(term)));
                     return maker.make(database);
@@ -168,7 +168,7 @@ public final class RestoredState {
         boolean done = false;
         try {
             T made = maker.make(unfinished.resolve(DATABASE));
-            Files.write(unfinished.resolve(ORIGIN), BlankChecksum.encode(origin.apply(made)));
+            FileTrees.write(unfinished.resolve(ORIGIN), BlankChecksum.encode(origin.apply(made)));
             FileTrees.syncAll(unfinished);
             Files.move(unfinished, waiting);
             FileTrees.sync(folderOf(waiting));

@@ -1,7 +1,7 @@
 package io.lattice.statemachine.backup;
 
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -22,11 +22,11 @@ public final class UnfinishedRestore {
     ///
     /// @param dataDirectory the node's data directory, which is that directory or lies below it
     public static void requireNone(Path directory, Path dataDirectory) throws IOException {
-        if (Files.exists(dataDirectory.resolve("IDENTITY"))) {
+        if (FileTrees.exists(dataDirectory.resolve("IDENTITY"))) {
             return;
         }
         for (String name : FOLDERS) {
-            if (Files.exists(directory.resolve(name))) {
+            if (FileTrees.exists(directory.resolve(name))) {
                 throw new IOException(
                         "found an unfinished restore in %s; allowed a finished one. Wait for the restore, or run it again if it was interrupted"
                                 .formatted(directory.resolve(name)));

@@ -225,8 +225,8 @@ final class CheckpointStorage implements StateMachineStorage {
     }
 
     /// Returns whether a checkpoint exists. Waits for a deletion that is in progress.
-    synchronized boolean has(Checkpoint checkpoint) {
-        return Files.isDirectory(checkpoint.path());
+    synchronized boolean has(Checkpoint checkpoint) throws IOException {
+        return FileTrees.isDirectory(checkpoint.path());
     }
 
     /// Returns a certain checkpoint if it exists, and otherwise the newest one.

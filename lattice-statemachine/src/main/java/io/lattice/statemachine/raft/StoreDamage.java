@@ -89,7 +89,7 @@ final class StoreDamage {
 
     /// Returns whether damage was found, by this process or an earlier one.
     boolean isMarked() {
-        return file() != null || Files.exists(marker);
+        return file() != null || FileTrees.existsUnchecked(marker);
     }
 
     /// Forgets the damage, because the whole store has passed a verification.

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -51,6 +52,15 @@ public final class FileTrees {
         Files.createDirectories(folder, attributes);
         if (parent != null) {
             sync(parent);
+        }
+    }
+
+    /// Writes a file in a folder that is fsynced and published later. A failure names the file.
+    public static void write(Path file, byte[] content) throws IOException {
+        try {
+            Files.write(file, content);
+        } catch (IOException e) {
+            throw naming(file, e);
         }
     }
 
@@ -106,6 +116,22 @@ public final class FileTrees {
         }
     }
 
+    /// Calls [#exists] where no checked exception can be thrown.
+    ///
+    /// @throws UncheckedIOException if the disk gives no answer
+    public static boolean existsUnchecked(Path path) {
+        try {
+            return exists(path);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Returns whether a folder exists, with the same care as [#exists].
+    public static boolean isDirectory(Path path) throws IOException {
+        return exists(path) && Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
+    }
+
     /// Returns the content of a small file, or null if it does not exist.
     ///
     /// @throws IOException if the file cannot be read; the message names it
@@ -122,8 +148,7 @@ public final class FileTrees {
 
     /// Returns the entries of a folder; none if it doesn't exist.
     public static List<Path> list(Path folder) throws IOException {
-        if (!exists(folder)
-                || !Files.readAttributes(folder, BasicFileAttributes.class).isDirectory()) {
+        if (!isDirectory(folder)) {
             return List.of();
         }
         try (Stream<Path> entries = Files.list(folder)) {

@@ -82,7 +82,7 @@ final class StoreDirectory {
     /// Throws if there are table files. RocksDB would silently create an empty database next to
     /// tables whose `CURRENT` file is missing.
     private static void requireNoTables(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
+        if (!FileTrees.isDirectory(directory)) {
             return;
         }
         try (Stream<Path> files = Files.list(directory)) {

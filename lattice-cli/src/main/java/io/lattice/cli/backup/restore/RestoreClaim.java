@@ -33,7 +33,7 @@ public final class RestoreClaim implements AutoCloseable {
     private RestoreClaim(Path directory) throws IOException {
         this.directory = directory;
         this.mark = directory.resolve(UnfinishedRestore.MARK);
-        this.existed = Files.exists(directory);
+        this.existed = FileTrees.exists(directory);
         FileTrees.createPrivateDirectory(directory);
         boolean marked = isMarked(directory);
         this.inherited = !create(mark) || marked;
@@ -68,7 +68,7 @@ public final class RestoreClaim implements AutoCloseable {
 
     private void begin() throws IOException {
         // A restore deletes the file before it releases its lock.
-        if (lock.tryLock() == null || !Files.exists(mark.resolve(LOCK))) {
+        if (lock.tryLock() == null || !FileTrees.exists(mark.resolve(LOCK))) {
             throw new IOException(
                     "--data-dir: found another restore into %s; allowed one at a time"
                             .formatted(directory));
@@ -95,7 +95,7 @@ public final class RestoreClaim implements AutoCloseable {
 
     /// Checks that a directory is absent, is empty, or holds only an unfinished restore.
     private static void requireUsable(String option, Path directory) throws IOException {
-        if (Files.exists(directory) && !Files.isDirectory(directory)) {
+        if (FileTrees.exists(directory) && !FileTrees.isDirectory(directory)) {
             throw new IOException(option + ": " + directory + " is not a directory");
         }
         Optional<Path> data = firstData(directory, isMarked(directory));
@@ -119,7 +119,9 @@ public final class RestoreClaim implements AutoCloseable {
     }
 
     private static boolean isMarked(Path directory) {
-        return UnfinishedRestore.FOLDERS.stream().map(directory::resolve).anyMatch(Files::exists);
+        return UnfinishedRestore.FOLDERS.stream()
+                .map(directory::resolve)
+                .anyMatch(FileTrees::existsUnchecked);
     }
 
     private static Optional<Path> firstData(Path directory, boolean unfinished) throws IOException {

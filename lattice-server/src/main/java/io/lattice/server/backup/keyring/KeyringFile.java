@@ -45,7 +45,7 @@ public final class KeyringFile {
         return replace(
                 file,
                 () ->
-                        Files.exists(file)
+                        FileTrees.exists(file)
                                 ? read(file).withRandomKey()
                                 : Keyring.create(new KeyringSource.File(file)));
     }
@@ -98,7 +98,7 @@ public final class KeyringFile {
 
     /// Returns the file to replace, with links followed.
     private static Path target(Path file) throws IOException {
-        if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+        if (Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
             return file.toAbsolutePath();
         }
         if (!Files.isRegularFile(file)) {
@@ -109,7 +109,7 @@ public final class KeyringFile {
 
     /// Keeps a keyring readable for the node's user when root changes it.
     private static void copyAccess(Path from, Path to) throws IOException {
-        if (Files.exists(from)) {
+        if (FileTrees.exists(from)) {
             PosixFileAttributes old = Files.readAttributes(from, PosixFileAttributes.class);
             PosixFileAttributeView view =
                     Files.getFileAttributeView(to, PosixFileAttributeView.class);

@@ -1,9 +1,11 @@
 package io.lattice.server.backup.objects;
 
 import io.lattice.statemachine.storage.FileTrees;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -50,7 +52,7 @@ final class FolderStore implements ObjectStore {
     @Override
     public InputStream open(String path) throws IOException {
         try {
-            return Files.newInputStream(root.resolve(path));
+            return new FileDownload(root.resolve(path));
         } catch (NoSuchFileException e) {
             throw new BadObjectException(path, "is missing", e);
         } catch (IOException e) {
@@ -229,6 +231,33 @@ final class FolderStore implements ObjectStore {
         public void close() throws IOException {
             channel.close();
             Files.deleteIfExists(unfinished);
+        }
+    }
+
+    /// Names the file in the failure of a read, which has only the system's reason.
+    private static final class FileDownload extends FilterInputStream {
+        private final Path file;
+
+        FileDownload(Path file) throws IOException {
+            super(Files.newInputStream(file));
+            this.file = file;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+            try {
+                return in.read(bytes, from, length);
+            } catch (ClosedByInterruptException e) {
+                throw e;
+            } catch (IOException e) {
+                throw failure("read", file, e);
+            }
         }
     }
 }
