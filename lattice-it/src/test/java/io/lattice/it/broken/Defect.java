@@ -152,7 +152,7 @@ enum Defect {
     IGNORED_LOG_FAILURE(
             new Detour(
                     "org.apache.ratis.server.raftlog.segmented.LogTasks",
-                    "StateMachine$EventApi.notifyLogFailed",
+                    "DiskFailure.report",
                     "ignoreFailure")),
 
     /// A term file whose write has failed replaces the good one.

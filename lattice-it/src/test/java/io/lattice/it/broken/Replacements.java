@@ -212,7 +212,7 @@ public final class Replacements {
 
     public static void raiseNoFence(Object member, long fence) {}
 
-    public static void ignoreFailure(Object events, Throwable cause, Object entry) {}
+    public static void ignoreFailure(Object member, Exception failure) {}
 
     public static void closeInstead(OutputStream file) throws IOException {
         file.close();

@@ -37,6 +37,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.AppliedEntries;
+import org.apache.ratis.server.storage.DiskFailure.PlacingException;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
@@ -560,7 +561,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {
-        listener.failed("the Raft log can't be written", cause);
+        listener.failed(
+                cause instanceof PlacingException
+                        ? "the store or the Raft log can't be written"
+                        : "the Raft log can't be written",
+                cause);
     }
 
     /// Declares that Ratis may close this state machine without that being reported as a failure.

@@ -10,6 +10,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.DiskFailure;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.NullMarked;
 
@@ -68,10 +69,7 @@ public final class SnapshotInstallation {
                 return install(member, request, last, syncLogFolder);
             } catch (IOException | RuntimeException e) {
                 // Ratis may have paused the state machine, and would never resume it.
-                if (member.getInfo().isAlive()) {
-                    var failure = new IOException("a received snapshot can't be put in place", e);
-                    member.getStateMachine().event().notifyLogFailed(failure, null);
-                }
+                DiskFailure.report(member, new DiskFailure.PlacingException(e));
                 throw e;
             }
         }

@@ -3,6 +3,7 @@ package org.apache.ratis.server.impl;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import org.apache.ratis.server.storage.DiskFailure;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.jspecify.annotations.NullMarked;
 
@@ -33,16 +34,9 @@ final class TermWriter {
                             RaftStorageMetadata.valueOf(
                                     state.getCurrentTerm(), state.getVotedFor()));
         } catch (IOException | RuntimeException e) {
-            RaftServerImpl member = (RaftServerImpl) MEMBER.get(state);
-            // A member that is being closed accepts no requests, and its directory may be gone.
-            if (member.getInfo().isAlive()) {
-                member.getStateMachine()
-                        .event()
-                        .notifyLogFailed(
-                                new IOException(
-                                        "the Raft log's disk refused a new term or vote", e),
-                                null);
-            }
+            DiskFailure.report(
+                    (RaftServerImpl) MEMBER.get(state),
+                    new IOException("the Raft log's disk refused a new term or vote", e));
             throw e;
         }
     }

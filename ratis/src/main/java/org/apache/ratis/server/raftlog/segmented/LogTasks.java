@@ -3,6 +3,7 @@ package org.apache.ratis.server.raftlog.segmented;
 import java.io.Closeable;
 import java.io.IOException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.DiskFailure;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,10 +23,7 @@ final class LogTasks {
         try {
             task.execute();
         } catch (IOException | RuntimeException e) {
-            // A member that is being closed accepts no requests, and its directory may be gone.
-            if (member.getInfo().isAlive()) {
-                member.getStateMachine().event().notifyLogFailed(e, null);
-            }
+            DiskFailure.report(member, e);
             throw e;
         }
     }

@@ -1,5 +1,6 @@
 package org.apache.ratis.server.raftlog.segmented;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import java.io.BufferedInputStream;
@@ -124,10 +125,22 @@ final class SegmentFile {
 
     /// Returns the exception that names a file, an entry that cannot be read from it, and the procedure.
     static IOException unreadable(File file, long index, IOException cause) {
+        if (isFromSystem(cause)) {
+            return new IOException(
+                    "%s can't be read at entry %d (%s). Check its disk, and start the node again"
+                            .formatted(file, index, cause),
+                    cause);
+        }
         return new IOException(
-                "%s is damaged, or its disk fails: entry %d can't be read (%s). If the other members have a majority, move this node's data and log directories aside, and it rejoins with their copy. Otherwise follow \"A damaged file\" in docs/troubleshooting.md"
+                "%s is damaged: entry %d can't be read (%s). If the other members have a majority, move this node's data and log directories aside, and it rejoins with their copy. Otherwise follow \"A damaged file\" in docs/troubleshooting.md"
                         .formatted(file, index, cause),
                 cause);
+    }
+
+    /// Returns whether a system call has failed. Ratis reports wrong content with the same class.
+    private static boolean isFromSystem(IOException failure) {
+        StackTraceElement[] origin = Throwables.getRootCause(failure).getStackTrace();
+        return origin.length > 0 && origin[0].isNativeMethod();
     }
 
     /// Tries the names in the order of the renames, so that a concurrent one cannot hide the file.
