@@ -1,11 +1,9 @@
 <configuration>
-  <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
-    <target>System.err</target>
-    <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern></encoder>
-  </appender>
+  <appender name="logs" class="io.lattice.it.cluster.NodeLogs"/>
+  <logger name="io.lattice" level="INFO"/>
   <!-- jetcd warns of every call that it does not repeat. -->
   <logger name="io.etcd.jetcd" level="ERROR"/>
   <root level="WARN">
-    <appender-ref ref="stderr"/>
+    <appender-ref ref="logs"/>
   </root>
 </configuration>

@@ -65,7 +65,7 @@ final class EtcdCommand {
                 yield Main.DONE;
             }
             case EtcdCommandLine.Start start -> {
-                NodeStart.startLog(start.config(), LogForm.ETCD, start.notices());
+                NodeStart.startLog(runner.process(), start.config(), LogForm.ETCD, start.notices());
                 yield runner.run(start.config(), new MemberStart(start));
             }
         };

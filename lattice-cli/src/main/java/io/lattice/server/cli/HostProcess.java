@@ -1,10 +1,12 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.config.LatticeConfig.Telemetry;
+import io.lattice.server.observability.LogForm;
 import io.lattice.server.observability.OutputQueue;
 
-/// The operations that a command performs on its own process: registering a shutdown hook,
-/// signalling readiness, and halting. Tests substitute a fake.
-interface HostProcess {
+/// The operations that a command performs on its own process: setting up the log, registering a
+/// shutdown hook, signalling readiness, and halting. Tests substitute their own.
+public interface HostProcess {
     /// The implementation for the real JVM process.
     HostProcess REAL =
             new HostProcess() {
@@ -24,6 +26,13 @@ interface HostProcess {
                     Runtime.getRuntime().halt(status);
                 }
             };
+
+    /// Sets up the log of a node.
+    default void startLog(Telemetry telemetry, LogForm form) {
+        Logging.configure(telemetry, form);
+        // The log has taken the real streams by now, so that its lines pass only one queue.
+        StandardStreams.queue();
+    }
 
     /// Runs an action when the process is asked to end: by SIGTERM, SIGINT or `System.exit`.
     void onShutdown(Runnable action);

@@ -38,17 +38,29 @@ public final class Main {
     public static void main(String[] arguments) {
         Logging.useLogback();
         EventLoops.fitToProcessors();
-        PrintWriter out = terminal(StandardStreams.following(() -> System.out));
-        PrintWriter err = terminal(StandardStreams.following(() -> System.err));
-        NodeRunner runner = new NodeRunner(new NodeStarter(), HostProcess.REAL);
-        int status = run(out, err, System.getenv(), runner, arguments);
-        out.flush();
+        OutputStream out = StandardStreams.following(() -> System.out);
+        OutputStream err = StandardStreams.following(() -> System.err);
+        int status = runIn(HostProcess.REAL, out, err, System.getenv(), arguments);
         if (hasLostOutput(arguments)) {
-            err.println(
+            System.err.println(
                     "lattice: the output could not be written; check the free space where it goes");
             status = Math.max(status, FAILED);
         }
         System.exit(status);
+    }
+
+    /// Runs a command or a node, and returns the exit code instead of ending the process.
+    public static int runIn(
+            HostProcess process,
+            OutputStream out,
+            OutputStream err,
+            Map<String, String> environment,
+            String... arguments) {
+        PrintWriter results = terminal(out);
+        NodeRunner runner = new NodeRunner(new NodeStarter(), process);
+        int status = run(results, terminal(err), environment, runner, arguments);
+        results.flush();
+        return status;
     }
 
     /// A node's output is its log. A pipe fails only if its reader, such as `head`, has seen enough.

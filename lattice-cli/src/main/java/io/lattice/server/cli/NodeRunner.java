@@ -72,6 +72,10 @@ final class NodeRunner {
         this.process = process;
     }
 
+    HostProcess process() {
+        return process;
+    }
+
     /// Runs the node without additional hooks.
     int run(LatticeConfig config) throws InterruptedException {
         return run(config, new Program() {});

@@ -67,7 +67,7 @@ final class NodeStart {
     static int run(
             LatticeConfig config, List<String> notices, boolean forceNewCluster, NodeRunner runner)
             throws InterruptedException, IOException {
-        startLog(config, LogForm.LATTICE, notices);
+        startLog(runner.process(), config, LogForm.LATTICE, notices);
         if (forceNewCluster) {
             NewCluster.force(config);
         }
@@ -75,11 +75,10 @@ final class NodeStart {
     }
 
     /// Sets up logging, and logs the notices and the warnings about the configuration.
-    static void startLog(LatticeConfig config, LogForm form, List<String> notices)
+    static void startLog(
+            HostProcess process, LatticeConfig config, LogForm form, List<String> notices)
             throws IOException {
-        Logging.configure(config.telemetry(), form);
-        // The log has taken the real streams by now, so that its lines pass only one queue.
-        StandardStreams.queue();
+        process.startLog(config.telemetry(), form);
         notices.forEach(LOG::warn);
         ConfigLoader.notices(config).forEach(LOG::warn);
         config.contradictions().forEach(problem -> LOG.warn("{}", problem));

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs short-lived external programs and captures their output.
@@ -38,6 +39,21 @@ public final class Command {
     ///
     /// @param input what it reads from standard input; null: nothing
     public static Result run(Duration limit, List<String> command, @Nullable String input) {
+        return run(limit, command, input, null);
+    }
+
+    /// Runs a command of Lattice with an empty standard input, in this JVM if that is
+    /// [possible][EmbeddedLattice#argumentsOf]. It is interrupted when it takes longer than `limit`.
+    public static Result lattice(Duration limit, List<String> arguments) {
+        List<String> command = Stream.concat(Tools.lattice().stream(), arguments.stream()).toList();
+        return run(limit, command, null, EmbeddedLattice.argumentsOf(command));
+    }
+
+    private static Result run(
+            Duration limit,
+            List<String> command,
+            @Nullable String input,
+            @Nullable List<String> embedded) {
         Path out = null;
         Path err = null;
         Path in = null;
@@ -47,11 +63,9 @@ public final class Command {
             in = Files.createTempFile("lattice-it", ".in");
             Files.writeString(in, input == null ? "" : input);
             Process process =
-                    new ProcessBuilder(command)
-                            .redirectInput(in.toFile())
-                            .redirectOutput(out.toFile())
-                            .redirectError(err.toFile())
-                            .start();
+                    embedded == null
+                            ? start(command, in, out, err)
+                            : new EmbeddedLattice(embedded, out, err);
             int exit = waitFor(process, limit);
             return new Result(command, exit, text(out), text(err));
         } catch (IOException e) {
@@ -61,6 +75,16 @@ public final class Command {
             delete(err);
             delete(in);
         }
+    }
+
+    private static Process start(List<String> command, Path in, Path out, Path err)
+            throws IOException {
+        StartCount.noteProcess(command);
+        return new ProcessBuilder(command)
+                .redirectInput(in.toFile())
+                .redirectOutput(out.toFile())
+                .redirectError(err.toFile())
+                .start();
     }
 
     /// Runs `command` until it has printed `count` lines, ends it, and returns these; fewer if it ended before.

@@ -45,6 +45,21 @@ public final class ServerProcess implements AutoCloseable {
                 ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
     }
 
+    /// Starts a command line of Lattice in this JVM if that is [possible][EmbeddedLattice#argumentsOf],
+    /// and otherwise as a process. The test must not kill it or send it a signal.
+    public static ServerProcess embed(String name, List<String> command, Path log) {
+        List<String> arguments = EmbeddedLattice.argumentsOf(command);
+        if (arguments == null) {
+            return start(name, command, Map.of(), log);
+        }
+        try {
+            Files.createDirectories(log.toAbsolutePath().getParent());
+            return new ServerProcess(name, new EmbeddedLattice(arguments, log, log), log);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot start " + command, e);
+        }
+    }
+
     /// Starts `command`, which receives input through [#type]. Standard output and error are
     /// appended to `log`.
     public static ServerProcess startInteractive(String name, List<String> command, Path log) {
@@ -65,6 +80,7 @@ public final class ServerProcess implements AutoCloseable {
                             .redirectInput(input)
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
             builder.environment().putAll(environment);
+            StartCount.noteProcess(command);
             ServerProcess started = new ServerProcess(name, builder.start(), log);
             ALIVE.add(started);
             return started;
@@ -101,10 +117,16 @@ public final class ServerProcess implements AutoCloseable {
 
     /// Sends SIGKILL to the process and all that it started, and waits until it is gone.
     public void kill() {
+        if (process instanceof EmbeddedLattice) {
+            throw new IllegalStateException(name + " needs a process of its own to be killed");
+        }
+        close();
+    }
+
+    /// Kills a process or stops an embedded node, and does not wait for the end.
+    void beginClosing() {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
-        awaitExit(Duration.ofSeconds(20));
-        ALIVE.remove(this);
     }
 
     /// Sends a signal by its name, such as `STOP`, to the process and all that it started.
@@ -162,10 +184,10 @@ public final class ServerProcess implements AutoCloseable {
     /// Returns the last `lines` lines of the log under a heading.
     public String logTail(int lines) {
         List<String> all = logText().lines().toList();
-        return "---- %s (pid %d, %s), end of %s%n%s"
+        return "---- %s (%s, %s), end of %s%n%s"
                 .formatted(
                         name,
-                        process.pid(),
+                        process instanceof EmbeddedLattice ? "embedded" : "pid " + process.pid(),
                         process.isAlive() ? "alive" : "exit " + process.exitValue(),
                         log,
                         String.join(
@@ -175,6 +197,7 @@ public final class ServerProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        kill();
+        beginClosing();
+        awaitExit(Duration.ofSeconds(60));
     }
 }
