@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.GrownCluster;
 import io.lattice.it.Http;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -129,6 +130,52 @@ class DamagedNodeTest {
                                 .snapshot(SnapshotRequest.getDefaultInstance())
                                 .forEachRemaining(_ -> {}))
                 .hasMessage(REFUSED);
+    }
+
+    @Test
+    void damageReachesNeitherABackupNorAnotherGroup() throws IOException {
+        Path backup = CLUSTERS.directory("backup");
+        GrownCluster grown =
+                GrownCluster.start(
+                        CLUSTERS, "groups", 1, 1, "[backup]\nto = \"%s\"\n".formatted(backup));
+        cluster = grown.cluster();
+        Path groups = cluster.node(0).directory().resolve("data/groups");
+        Path first = FileTrees.list(groups).getFirst();
+        grown.createGroup("g2", 0);
+        grown.createTenant("shop", "g2");
+        grown.put(0, "shop", "key", "intact value");
+        grown.lattice("backup", "now").orThrow();
+        cluster.terminate(0);
+        Path second =
+                FileTrees.list(groups).stream()
+                        .filter(group -> !group.equals(first))
+                        .findAny()
+                        .orElseThrow();
+        flip(tableOf(second.resolve("db"), "events"));
+        cluster.startNode(0);
+        cluster.awaitReady(0);
+
+        Command.Result saved = grown.lattice("backup", "now", "--tenant=shop", "--base");
+        Command.Result moved = grown.lattice("tenant", "move", "shop", "--to=g1");
+
+        assertThat(List.of(saved, moved))
+                .allSatisfy(result -> {
+                    assertThat(result.exit()).as("%s", result.err()).isEqualTo(1);
+                    assertThat(result.out() + result.err()).contains("damaged");
+                });
+        assertThat(grown.show("shop").getDocument().getGroup()).isEqualTo("g2");
+        Path restored = CLUSTERS.directory("restored.db");
+        Command.lattice(
+                        LIMIT,
+                        List.of(
+                                "backup",
+                                "restore",
+                                "--from=" + backup,
+                                "--tenant=shop",
+                                "--output=" + restored))
+                .orThrow();
+        assertThat(Files.readString(restored, StandardCharsets.ISO_8859_1))
+                .contains("intact value");
     }
 
     /// Flips a bit in the table of a node's current keys, which a defragmentation writes first.

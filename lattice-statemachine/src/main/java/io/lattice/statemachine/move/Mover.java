@@ -2,6 +2,7 @@ package io.lattice.statemachine.move;
 
 import io.lattice.proto.command.ResidenceStep;
 import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.io.IOException;
@@ -62,6 +63,8 @@ public final class Mover {
             MoveTurn.run(groups, keyspace, epoch, target, nanos);
         } catch (MoveFailedException e) {
             cancel(String.valueOf(e.getMessage()));
+        } catch (DamagedFileException e) {
+            cancel("the file " + e.file() + " of the group's leader is damaged");
         } catch (RefusalException e) {
             if (e.refusal() == Refusal.NOT_EMPTY) {
                 cancel("group " + target + " still has data of a former tenant of this name");
