@@ -1,5 +1,6 @@
 package io.lattice.it.disks;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -8,7 +9,6 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,7 +84,9 @@ final class Door implements AutoCloseable {
             byte[] bytes = new byte[256 << 10];
             boolean broken = false;
             for (int count = in.read(bytes); count >= 0; count = in.read(bytes)) {
-                LockSupport.parkNanos(inward ? delayNanos : 0);
+                if (inward && delayNanos > 0) {
+                    Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(delayNanos));
+                }
                 broken |= shut;
                 if (!broken) {
                     to.getOutputStream().write(bytes, 0, count);

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -41,14 +42,14 @@ class FileFaultsTest {
     private static final Predicate<String> ONLY =
             Pattern.compile(System.getProperty("lattice.disks.only", "")).asPredicate();
 
-    /// The faults that have once broken a promise are played in every run.
-    private static final Predicate<String> ALWAYS =
-            Pattern.compile(
-                            "^conflicting-segment unlink .*/log_inprogress_# EIO$"
-                                    + "|^installation rename .*/snapshots EIO$"
-                                    + "|^first-start create wal/ID/current ENOSPC$"
-                                    + "|^vote write .*/raft-meta.tmp ENOSPC$")
-                    .asPredicate();
+    /// The faults that have once broken a promise must be recorded and reached in every run.
+    private static final Map<ScenarioKind, String> ALWAYS =
+            Map.of(
+                    ScenarioKind.CONFLICTING_SEGMENT, "unlink wal/ID/current/log_inprogress_# EIO",
+                    ScenarioKind.INSTALLATION, "rename data/groups/ID/snapshots EIO",
+                    ScenarioKind.FIRST_START, "create wal/ID/current ENOSPC",
+                    ScenarioKind.RESTART, "read wal/ID/current/log_#-# EIO",
+                    ScenarioKind.VOTE, "write wal/ID/current/raft-meta.tmp ENOSPC");
 
     private static final Path DIRECTORY = ServerFolder.of("FileFaultsTest");
 
@@ -81,11 +82,18 @@ class FileFaultsTest {
         try (Stage stage = new Stage(kind, DIRECTORY, disk)) {
             List<Combination> recorded = stage.record();
             assertThat(recorded).as("the operations of " + kind).isNotEmpty();
+            if (ALWAYS.containsKey(kind)) {
+                assertThat(recorded).map(Combination::toString).contains(ALWAYS.get(kind));
+            }
             results.recorded(kind, recorded.size());
 
             for (Combination fault : chosen(kind, recorded)) {
                 try {
-                    results.add(kind, fault, stage.play(fault));
+                    Outcome outcome = stage.play(fault);
+                    if (isAlwaysPlayed(kind, fault)) {
+                        assertThat(outcome).isNotEqualTo(Outcome.NOT_REACHED);
+                    }
+                    results.add(kind, fault, outcome);
                 } catch (AssertionError | RuntimeException e) {
                     results.add(kind, fault, Outcome.BROKEN);
                     broken.add(results.explain(kind, fault, e));
@@ -106,8 +114,12 @@ class FileFaultsTest {
                         .limit(SHARE)
                         .toList();
         return allowed.stream()
-                .filter(fault -> share.contains(fault) || ALWAYS.test(kind + " " + fault))
+                .filter(fault -> share.contains(fault) || isAlwaysPlayed(kind, fault))
                 .toList();
+    }
+
+    private static boolean isAlwaysPlayed(ScenarioKind kind, Combination fault) {
+        return fault.toString().equals(ALWAYS.get(kind));
     }
 
     private static long rank(String name) {

@@ -49,6 +49,7 @@ final class NodeInGroup {
         private final LogFiles segments = new LogFiles(victim.node());
         private final boolean ownSegment;
         private int strays;
+        private int attempts;
 
         /// @param ownSegment whether the entries begin a segment, which is then deleted instead of cut
         Conflict(Site site, boolean ownSegment) {
@@ -64,6 +65,7 @@ final class NodeInGroup {
 
         @Override
         void prepare() throws IOException {
+            attempts = 0;
             victim.await("it has entries that reached nobody", this::appendsAlone);
             victim.process().signal("STOP");
             openDoors();
@@ -78,7 +80,8 @@ final class NodeInGroup {
             // Each term begins with an empty segment.
             makeLeader(PEER);
             makeLeader(VICTIM);
-            if (!writes.put(victim.client(), 20)
+            // A leader knows the distance only after some heartbeats, which these writes cause.
+            if (!writes.put(writer(), 20 * ++attempts)
                     || (ownSegment && !Writes.ballast(victim.client(), 3))
                     || !writes.put(victim.client(), 10)) {
                 return false;

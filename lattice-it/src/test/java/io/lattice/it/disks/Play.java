@@ -118,7 +118,7 @@ final class Play {
     private void restart() throws IOException {
         victim.kill();
         scenario.afterKill();
-        victim.startAndAwait();
+        scenario.restart();
         scenario.writes.assertAllAreIn(victim.client());
         victim.await("it takes a write", () -> scenario.writes.put(victim.client()));
         scenario.afterRestart();

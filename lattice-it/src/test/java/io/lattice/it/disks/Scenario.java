@@ -64,6 +64,11 @@ abstract class Scenario implements AutoCloseable {
     /// Checks the files of the killed victim, and removes what keeps it from its peers.
     void afterKill() throws IOException {}
 
+    /// Starts the killed victim on its healthy disk, and waits until it serves.
+    void restart() throws IOException {
+        victim.startAndAwait();
+    }
+
     /// Checks more than the acknowledged writes, after the victim's restart.
     void afterRestart() throws IOException {}
 

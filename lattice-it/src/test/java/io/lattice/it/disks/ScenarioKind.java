@@ -7,10 +7,11 @@ import java.util.function.Function;
 /// The scenarios whose file operations are enumerated. Those with the most operations come first.
 enum ScenarioKind {
     TAKEOVER(StartingNode.Takeover::new),
-    RESTORE(StartingNode.Restore::new),
+    RESTORE(RestoredNode.FromSnapshot::new),
     INSTALLATION(NodeInGroup.Installation::new),
     FIRST_START(StartingNode.FirstStart::new),
     RESTART(StartingNode.Restart::new),
+    BACKUP_RESTORE(RestoredNode.FromBackup::new),
     CHECKPOINT(RunningNode.Checkpoint::new),
     BACKUP(StartingNode.Backup::new),
     MEMBER_CHANGE(NodeInGroup.MemberChange::new),

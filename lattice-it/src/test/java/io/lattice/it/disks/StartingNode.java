@@ -8,7 +8,6 @@ import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.ServerKind;
 import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.TenantBackup;
@@ -16,20 +15,26 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// The scenarios of a lone node that begin with its start.
 final class StartingNode {
     /// The writes that a directory or a snapshot has before the scenario.
-    private static final int EARLIER_WRITES = 20;
+    static final int EARLIER_WRITES = 20;
 
     private StartingNode() {}
 
-    private static void run(List<String> command) {
+    static void run(List<String> command) {
         var _ = Command.run(Victim.LIMIT, command).orThrow();
+    }
+
+    static void runLattice(Object... arguments) {
+        var _ =
+                Command.lattice(Victim.LIMIT, Stream.of(arguments).map(Object::toString).toList())
+                        .orThrow();
     }
 
     /// The node starts on empty directories.
@@ -60,6 +65,12 @@ final class StartingNode {
         boolean advance() {
             return victim.serves();
         }
+
+        /// The next play deletes this node's files, so the node needs no process to kill.
+        @Override
+        void restart() {
+            victim.embedAndAwait(victim.command());
+        }
     }
 
     /// The node starts on its own files after a kill.
@@ -79,6 +90,11 @@ final class StartingNode {
         @Override
         void prepare() {
             victim.kill();
+        }
+
+        @Override
+        void restart() {
+            victim.startAndAwait();
         }
     }
 
@@ -119,46 +135,6 @@ final class StartingNode {
         public void close() throws IOException {
             super.close();
             TestCluster.deleteTree(original);
-        }
-    }
-
-    /// An operator restores a snapshot, repeats that until it succeeds, and starts the node.
-    static final class Restore extends FirstStart {
-        private final Path snapshot = victim.node().directory().resolve("snapshot.db");
-        private final Path restored = site.directory().resolve("restored");
-
-        Restore(Site site) {
-            super(site);
-        }
-
-        @Override
-        void setUp() {
-            victim.startAndAwait();
-            victim.await("it has a state", () -> writes.put(writer(), EARLIER_WRITES));
-            String etcdctl = Tools.pinned("etcdctl").toString();
-            String endpoint = "--endpoints=" + cluster.clientUrl(0);
-            run(List.of(etcdctl, endpoint, "snapshot", "save", snapshot.toString()));
-            // The arguments after the first four are the program.
-            String script =
-                    """
-                    snapshot=$1 data=$2 restored=$3 config=$4 && shift 4
-                    [ -e "$restored" ] || "$@" snapshot restore "$snapshot" --data-dir "$data" || exit
-                    : >"$restored" && exec "$@" start --config "$config"
-                    """;
-            List<String> command = new ArrayList<>(List.of("sh", "-c", script, "restore"));
-            Path data = victim.node().directory().resolve("data");
-            for (Path path : List.of(snapshot, data, restored, victim.node().config())) {
-                command.add(path.toString());
-            }
-            command.addAll(Victim.lattice());
-            victim.useCommand(command);
-        }
-
-        @Override
-        void prepare() throws IOException {
-            victim.wipe();
-            writes.keepFirst(EARLIER_WRITES);
-            Files.deleteIfExists(restored);
         }
     }
 
@@ -213,7 +189,7 @@ final class StartingNode {
             Path output = site.directory().resolve("restored.db");
             Files.deleteIfExists(output);
 
-            run(Victim.lattice("backup", "restore", "--from", folder, "--output", output));
+            runLattice("backup", "restore", "--from", folder, "--output", output);
 
             String restored = Files.readString(output, StandardCharsets.ISO_8859_1);
             assertThat(writes.acknowledged()).allMatch(restored::contains, "is in the backup");

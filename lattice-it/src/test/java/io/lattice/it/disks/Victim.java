@@ -69,10 +69,22 @@ final class Victim implements AutoCloseable {
     }
 
     void start() {
-        Path log = node.directory().resolveSibling("victim-%d.log".formatted(++starts));
         process =
                 ServerProcess.start(
-                        node.name(), command, new LatticeKind("", disk).environment(node), log);
+                        node.name(),
+                        command,
+                        new LatticeKind("", disk).environment(node),
+                        nextLog());
+    }
+
+    /// Starts the node in this JVM, where its disk cannot fail, and waits until it serves.
+    void embedAndAwait(List<String> embedded) {
+        process = ServerProcess.embed(node.name(), embedded, nextLog());
+        await("it serves", this::serves);
+    }
+
+    private Path nextLog() {
+        return node.directory().resolveSibling("victim-%d.log".formatted(++starts));
     }
 
     boolean hasEnded() {
@@ -119,9 +131,11 @@ final class Victim implements AutoCloseable {
         }
     }
 
-    /// Kills the node, and deletes all its folders.
+    /// Ends the node, and deletes all its folders.
     void wipe() throws IOException {
-        kill();
+        if (process != null) {
+            process.close();
+        }
         try (Stream<Path> entries = Files.list(node.directory())) {
             entries.filter(Files::isDirectory).toList().forEach(TestCluster::deleteTree);
         }
