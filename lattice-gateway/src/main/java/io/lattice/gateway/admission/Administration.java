@@ -18,20 +18,6 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
     /// The rules that apply when the configuration does not set any.
     public static final Administration DEFAULT = new Administration(Set.of(), true);
 
-    private static final Set<String> METHODS =
-            Set.of(
-                    "etcdserverpb.Cluster/MemberAdd",
-                    "etcdserverpb.Cluster/MemberRemove",
-                    "etcdserverpb.Cluster/MemberUpdate",
-                    "etcdserverpb.Cluster/MemberPromote",
-                    "etcdserverpb.Maintenance/MoveLeader",
-                    "etcdserverpb.Maintenance/Downgrade");
-
-    private static final String ADMIN_SERVICE = "lattice.admin.v1.Admin/";
-
-    /// The only method of that service that concerns just the caller's tenant.
-    private static final String DESCRIBE_HISTORY = ADMIN_SERVICE + "DescribeHistory";
-
     /// The standing of a client.
     public enum Rank {
         /// It is concerned only with its own tenant.
@@ -44,28 +30,6 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
 
     public Administration {
         identities = Set.copyOf(identities);
-    }
-
-    /// Returns whether a method concerns all tenants.
-    static boolean covers(String method) {
-        return METHODS.contains(method)
-                || (method.startsWith(ADMIN_SERVICE) && !method.equals(DESCRIBE_HISTORY));
-    }
-
-    /// Returns whether a listed administrator may call a method for any tenant. The methods that
-    /// applications use are not among them.
-    static boolean maintains(String method) {
-        return method.startsWith(ADMIN_SERVICE)
-                || method.startsWith("etcdserverpb.Maintenance/")
-                || method.startsWith("etcdserverpb.Cluster/")
-                || method.startsWith("lattice.inspect.v1.Inspect/")
-                || method.equals("etcdserverpb.KV/Compact");
-    }
-
-    /// Returns whether a method does the same for an administrator through every tenant.
-    static boolean needsNoTenant(String method) {
-        return (method.startsWith(ADMIN_SERVICE) && covers(method))
-                || method.equals("lattice.inspect.v1.Inspect/Status");
     }
 
     /// Returns whether clients that were never listed may use the default tenant.

@@ -3,6 +3,7 @@ package io.lattice.gateway.admission;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.proto.peer.RelayedAdmission;
 import io.lattice.proto.peer.RelayedClient;
 import java.util.Objects;
@@ -43,7 +44,7 @@ public final class Admitted {
         Tenant tenant = rights.choose(name);
         boolean maintenance =
                 rights.listedAdministrator()
-                        && (Administration.maintains(method)
+                        && (MethodTrait.MAINTAINS.appliesTo(method)
                                 || (name != null
                                         && "true"
                                                 .equals(headers.get(TenantAdmission.MAINTENANCE))));
@@ -52,7 +53,7 @@ public final class Admitted {
                     name != null
                             ? now.named(name)
                             : now.atServerName(connection.client().serverName());
-            if (tenant == null && name == null && Administration.needsNoTenant(method)) {
+            if (tenant == null && name == null && MethodTrait.NO_TENANT.appliesTo(method)) {
                 tenant = now.any();
             }
         }
@@ -129,7 +130,7 @@ public final class Admitted {
 
     /// Returns whether the call administers several tenants although no list names its client for that.
     public boolean administersUnlisted(Tenants now) {
-        return !maintenance && now.count() > 1 && Administration.covers(method);
+        return !maintenance && now.count() > 1 && MethodTrait.CLUSTER_WIDE.appliesTo(method);
     }
 
     /// Returns whether the client would not get this tenant under another server name.
@@ -163,7 +164,9 @@ public final class Admitted {
             return connection.denial(tenant.name(), now);
         }
         Status inactive = maintenance ? null : current.refusal();
-        return inactive == null && !rights.listedAdministrator() && Administration.covers(method)
+        return inactive == null
+                        && !rights.listedAdministrator()
+                        && MethodTrait.CLUSTER_WIDE.appliesTo(method)
                 ? rules().refusal(client(), current, now)
                 : inactive;
     }

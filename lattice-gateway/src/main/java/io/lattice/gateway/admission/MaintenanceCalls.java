@@ -2,6 +2,7 @@ package io.lattice.gateway.admission;
 
 import com.google.common.cache.CacheBuilder;
 import io.grpc.Status;
+import io.lattice.gateway.methods.MethodTrait;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeSet;
@@ -32,7 +33,7 @@ final class MaintenanceCalls {
     /// Notes a call, and returns the status that refuses it, or null.
     @Nullable Status admit(Admitted call, String method, Tenants now) {
         String tenant = call.tenant().name();
-        if (call.looksAfter() && !Administration.needsNoTenant(method)) {
+        if (call.looksAfter() && !MethodTrait.NO_TENANT.appliesTo(method)) {
             String line =
                     "administrator %s looks after tenant %s: %s"
                             .formatted(new TreeSet<>(call.client().identities()), tenant, method);

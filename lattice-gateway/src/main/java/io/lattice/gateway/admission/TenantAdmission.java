@@ -18,6 +18,7 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.wire.LongMessage;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
@@ -87,11 +88,6 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
 
     /// The gRPC health service, whose callers need no tenant.
     private static final String HEALTH_SERVICE = "grpc.health.v1.Health";
-
-    private static final Set<String> UNCOUNTED = Set.of("etcdserverpb.Lease/LeaseKeepAlive");
-    private static final Set<String> DIAGNOSES =
-            Set.of("lattice.inspect.v1.Inspect/Status", "lattice.inspect.v1.Inspect/Load");
-    private static final String SNAPSHOT = "etcdserverpb.Maintenance/Snapshot";
 
     private final Supplier<Tenants> tenants;
     private final EpochCheck epochs;
@@ -223,9 +219,9 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         TenantMeter meter = tenant.meter();
         boolean counts =
                 !admitted.looksAfter()
-                        && !UNCOUNTED.contains(method.getFullMethodName())
+                        && !MethodTrait.FREE_CALL.appliesTo(method)
                         && !(meter.isLimited()
-                                && DIAGNOSES.contains(method.getFullMethodName())
+                                && MethodTrait.DIAGNOSIS.appliesTo(method)
                                 && meter.admitDiagnosis());
         boolean unary = method.getType().clientSendsOneMessage();
         if (counts) {
@@ -236,10 +232,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
             }
         }
         boolean countsBytes =
-                counts
-                        && unary
-                        && meter.countsBytes()
-                        && !method.getFullMethodName().equals(SNAPSHOT);
+                counts && unary && meter.countsBytes() && !MethodTrait.FREE_BYTES.appliesTo(method);
         ServerCall<Q, R> counted = countsBytes ? new CountedCall<>(call, meter) : call;
         Context context = admitted.in(tenant.in(Context.current()));
         Context outer = context.attach();

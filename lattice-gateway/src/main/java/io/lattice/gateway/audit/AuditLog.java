@@ -14,11 +14,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.security.SubjectNames;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
@@ -45,43 +45,6 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     private static final String ANONYMOUS = "anonymous";
     private static final String NO_TENANT = "-";
     private static final String NO_USER = "-";
-
-    /// The read-only methods. A method that is not listed here is always logged.
-    private static final Set<String> READS =
-            Set.of(
-                    "etcdserverpb.KV/Range",
-                    "etcdserverpb.KV/RangeStream",
-                    "etcdserverpb.Watch/Watch",
-                    "etcdserverpb.Lease/LeaseKeepAlive",
-                    "etcdserverpb.Lease/LeaseTimeToLive",
-                    "etcdserverpb.Lease/LeaseLeases",
-                    "etcdserverpb.Cluster/MemberList",
-                    "etcdserverpb.Maintenance/Status",
-                    "etcdserverpb.Maintenance/Hash",
-                    "etcdserverpb.Maintenance/HashKV",
-                    "etcdserverpb.Auth/AuthStatus",
-                    "v3electionpb.Election/Leader",
-                    "v3electionpb.Election/Observe",
-                    "lattice.admin.v1.Admin/DescribeHistory",
-                    "lattice.admin.v1.Admin/BackupStatus",
-                    "lattice.admin.v1.Admin/DescribeImport",
-                    "lattice.admin.v1.Admin/DescribeAdoption",
-                    "lattice.admin.v1.Admin/ListTenants",
-                    "lattice.admin.v1.Admin/GetTenant",
-                    "lattice.admin.v1.Admin/PlanBalance",
-                    "lattice.admin.v1.Admin/DescribeCluster",
-                    "lattice.admin.v1.Admin/DescribeAccess",
-                    "lattice.inspect.v1.Inspect/Browse",
-                    "lattice.inspect.v1.Inspect/Search",
-                    "lattice.inspect.v1.Inspect/Usage",
-                    "lattice.inspect.v1.Inspect/History",
-                    "lattice.inspect.v1.Inspect/Changes",
-                    "lattice.inspect.v1.Inspect/Leases",
-                    "lattice.inspect.v1.Inspect/Watchers",
-                    "lattice.inspect.v1.Inspect/Load",
-                    "lattice.inspect.v1.Inspect/Status",
-                    "grpc.health.v1.Health/Check",
-                    "grpc.health.v1.Health/Watch");
 
     private final boolean reads;
     private final RequestIds ids;
@@ -137,7 +100,9 @@ public final class AuditLog extends ServerTransportFilter implements ServerInter
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         String method = call.getMethodDescriptor().getFullMethodName();
-        if (!reads && READS.contains(method) && !maintenance.test(call, headers)) {
+        if (!reads
+                && MethodTrait.AUDITED_AS_READ.appliesTo(method)
+                && !maintenance.test(call, headers)) {
             return next.startCall(call, headers);
         }
         Entry entry =

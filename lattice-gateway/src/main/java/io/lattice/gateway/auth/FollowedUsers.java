@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.RefusableListener;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.EtcdRelay;
@@ -30,7 +31,6 @@ import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
-import java.util.function.Predicate;
 
 /// A gRPC interceptor that serves a request from the copy of an etcd only after that etcd has confirmed the copy's
 /// users. A user that etcd has deleted is therefore refused at once, although the copy learns of that later.
@@ -40,15 +40,11 @@ import java.util.function.Predicate;
 public final class FollowedUsers implements ServerInterceptor {
     private final GroupHandle group;
     private final EtcdRelay relay;
-    private final Predicate<String> repairs;
 
     /// Creates the interceptor for the tenants of one Raft group.
-    ///
-    /// @param repairs tests whether administrators need a method to repair a tenant
-    public FollowedUsers(GroupHandle group, EtcdRelay relay, Predicate<String> repairs) {
+    public FollowedUsers(GroupHandle group, EtcdRelay relay) {
         this.group = group;
         this.relay = relay;
-        this.repairs = repairs;
     }
 
     @Override
@@ -70,7 +66,7 @@ public final class FollowedUsers implements ServerInterceptor {
             case TxnRequest txn -> RequestChecks.isSerializable(txn);
             case WatchRequest watch -> watch.hasCreateRequest();
             case AuthenticateRequest login -> !hasRootRole(users, login.getName());
-            default -> !repairs.test(method);
+            default -> !MethodTrait.REPAIRS.appliesTo(method);
         };
     }
 

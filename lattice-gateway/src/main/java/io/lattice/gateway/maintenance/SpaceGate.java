@@ -6,15 +6,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.proto.etcdserverpb.KVGrpc;
-import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.TxnRequest;
-import io.lattice.proto.v3electionpb.ElectionGrpc;
-import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A gRPC interceptor that refuses requests that store data while [SpaceKeeper] finds their tenant
@@ -23,20 +19,12 @@ import org.jspecify.annotations.Nullable;
 /// Txn that contains a put, LeaseGrant, Lock, Campaign and Proclaim. Reads and deletions pass.
 /// Thread-safe.
 public record SpaceGate(SpaceKeeper space) implements ServerInterceptor {
-    private static final Set<String> STORING =
-            Set.of(
-                    KVGrpc.getPutMethod().getFullMethodName(),
-                    KVGrpc.getTxnMethod().getFullMethodName(),
-                    LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
-                    LockGrpc.getLockMethod().getFullMethodName(),
-                    ElectionGrpc.getCampaignMethod().getFullMethodName(),
-                    ElectionGrpc.getProclaimMethod().getFullMethodName());
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         ServerCall.Listener<Q> service = next.startCall(call, headers);
-        return STORING.contains(call.getMethodDescriptor().getFullMethodName())
+        return MethodTrait.STORES.appliesTo(call.getMethodDescriptor())
                 ? new Listener<>(service, call, space, Tenant.current().keyspace())
                 : service;
     }

@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ReadOrder;
@@ -30,13 +31,6 @@ import org.jspecify.annotations.Nullable;
 /// relayed to a healthy member. Calls that wait here follow them, unless they may have written
 /// something. Thread-safe.
 public final class Diversion {
-    /// The prefixes of the methods that concern the node which is asked.
-    private static final List<String> LOCAL =
-            List.of(
-                    "etcdserverpb.Maintenance/Status",
-                    "etcdserverpb.Maintenance/Hash",
-                    "etcdserverpb.Maintenance/Defragment",
-                    "etcdserverpb.Maintenance/MoveLeader");
 
     /// The first byte of a message that starts with its field 1, which is a message.
     private static final int HEADER_TAG = (1 << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -68,7 +62,7 @@ public final class Diversion {
     /// Returns the member that should serve a method, or null if this one should.
     GroupHandle.@Nullable Member target(String method) {
         GroupHandle.Member target = target();
-        return target == null || LOCAL.stream().anyMatch(method::startsWith) ? null : target;
+        return target == null || MethodTrait.LOCAL.appliesTo(method) ? null : target;
     }
 
     /// Returns the member that serves this one's clients, or null if there is none.

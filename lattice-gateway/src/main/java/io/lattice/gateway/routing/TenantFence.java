@@ -10,6 +10,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.LongMessage;
@@ -20,8 +21,6 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.io.OutputStream;
-import java.util.List;
-import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
@@ -54,54 +53,6 @@ public final class TenantFence implements ServerInterceptor {
     static final Metadata.Key<String> REPEATED =
             Metadata.Key.of("lattice-repeated", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// The methods that last until the client or a change of the keys ends them.
-    private static final Set<String> LASTING =
-            Set.of(
-                    "etcdserverpb.Watch/Watch",
-                    "etcdserverpb.Lease/LeaseKeepAlive",
-                    "v3lockpb.Lock/Lock",
-                    "v3electionpb.Election/Campaign",
-                    "v3electionpb.Election/Observe");
-
-    /// The methods that read the tenant's state, and that may be repeated whatever they have done.
-    private static final Set<String> READS =
-            Set.of(
-                    "etcdserverpb.KV/Range",
-                    "etcdserverpb.KV/RangeStream",
-                    "etcdserverpb.Lease/LeaseTimeToLive",
-                    "etcdserverpb.Lease/LeaseLeases",
-                    "etcdserverpb.Auth/AuthStatus",
-                    "etcdserverpb.Auth/Authenticate",
-                    "etcdserverpb.Auth/UserGet",
-                    "etcdserverpb.Auth/UserList",
-                    "etcdserverpb.Auth/RoleGet",
-                    "etcdserverpb.Auth/RoleList",
-                    "etcdserverpb.Maintenance/Alarm",
-                    "etcdserverpb.Maintenance/Status",
-                    "etcdserverpb.Maintenance/Hash",
-                    "etcdserverpb.Maintenance/HashKV",
-                    "etcdserverpb.Maintenance/Snapshot",
-                    "v3electionpb.Election/Leader",
-                    "lattice.inspect.v1.Inspect/Browse",
-                    "lattice.inspect.v1.Inspect/Search",
-                    "lattice.inspect.v1.Inspect/Usage",
-                    "lattice.inspect.v1.Inspect/History",
-                    "lattice.inspect.v1.Inspect/Changes",
-                    "lattice.inspect.v1.Inspect/Leases",
-                    "lattice.inspect.v1.Inspect/Watchers",
-                    "lattice.inspect.v1.Inspect/Load",
-                    "lattice.inspect.v1.Inspect/Status",
-                    "lattice.admin.v1.Admin/DescribeHistory");
-
-    /// The prefixes of the methods that a withheld copy still serves. Administrators need them for the repair.
-    private static final List<String> REPAIRS =
-            List.of(
-                    "lattice.admin.v1.Admin/",
-                    "lattice.inspect.v1.Inspect/Status",
-                    "etcdserverpb.Cluster/",
-                    "etcdserverpb.Maintenance/Status",
-                    "etcdserverpb.Auth/Authenticate");
-
     private final IntFunction<Keyspace> keyspaces;
     private final Predicate<Keyspace> withheld;
     private final EndableStreams streams = new EndableStreams();
@@ -123,7 +74,7 @@ public final class TenantFence implements ServerInterceptor {
 
     /// Returns whether a call lasts until the client or a change of the keys ends it.
     public static boolean isLasting(MethodDescriptor<?, ?> method) {
-        return LASTING.contains(method.getFullMethodName());
+        return MethodTrait.LASTING.appliesTo(method);
     }
 
     /// Returns whether a call waits in the queue of a lock or an election.
@@ -142,7 +93,8 @@ public final class TenantFence implements ServerInterceptor {
         Route route = Tenant.current().route();
         String method = call.getMethodDescriptor().getFullMethodName();
         Keyspace state = keyspaces.apply(route.keyspace());
-        FencedCall<Q, A> fenced = new FencedCall<>(call, route, READS.contains(method));
+        FencedCall<Q, A> fenced =
+                new FencedCall<>(call, route, MethodTrait.REPEATABLE.appliesTo(method));
         if (!route.leadsTo(state)
                 || withholds(state, call)
                 || (state.residence().getState() == Residence.State.FROZEN
@@ -174,12 +126,7 @@ public final class TenantFence implements ServerInterceptor {
     }
 
     private boolean withholds(Keyspace state, ServerCall<?, ?> call) {
-        return withheld.test(state) && !repairs(call.getMethodDescriptor().getFullMethodName());
-    }
-
-    /// Returns whether administrators need a method to repair a tenant.
-    public static boolean repairs(String method) {
-        return REPAIRS.stream().anyMatch(method::startsWith);
+        return withheld.test(state) && !MethodTrait.REPAIRS.appliesTo(call.getMethodDescriptor());
     }
 
     private final class FencedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {

@@ -15,10 +15,8 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.gateway.admission.Tenants;
-import io.lattice.proto.v3electionpb.ElectionGrpc;
-import io.lattice.proto.v3lockpb.LockGrpc;
+import io.lattice.gateway.methods.MethodTrait;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,11 +32,6 @@ import org.jspecify.annotations.Nullable;
 /// separate limit. The interceptor runs after [TenantAdmission]. Thread-safe. Calls start
 /// on the event loops.
 public final class CallLimits implements ServerInterceptor {
-    /// The unary methods that may wait without a time limit.
-    private static final Set<String> WAITING =
-            Set.of(
-                    LockGrpc.getLockMethod().getFullMethodName(),
-                    ElectionGrpc.getCampaignMethod().getFullMethodName());
 
     private final TenantAdmission admission;
     private final Supplier<Tenants> tenants;
@@ -86,7 +79,7 @@ public final class CallLimits implements ServerInterceptor {
         int keyspace = tenant.keyspace();
         PlacedCall<Q, A> placed =
                 new PlacedCall<>(call, (unary ? calls : streams).of(keyspace), memory.of(keyspace));
-        if (unary && !WAITING.contains(method.getFullMethodName())) {
+        if (unary && !MethodTrait.LASTING.appliesTo(method)) {
             return placed.start(headers, next);
         }
         ServerCallHandler<Q, A> service =

@@ -6,15 +6,14 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.KVGrpc;
-import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,15 +36,6 @@ public final class CorruptMember implements ServerInterceptor {
     private static final Status CORRUPT =
             Status.UNAVAILABLE.withDescription(
                     "lattice: the alarm CORRUPT stands for this member: ask another one");
-
-    private static final Set<String> WRITES =
-            Set.of(
-                    KVGrpc.getPutMethod().getFullMethodName(),
-                    KVGrpc.getDeleteRangeMethod().getFullMethodName(),
-                    KVGrpc.getCompactMethod().getFullMethodName(),
-                    LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
-                    LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(),
-                    LeaseGrpc.getLeaseRevokeMethod().getFullMethodName());
 
     private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
 
@@ -105,6 +95,6 @@ public final class CorruptMember implements ServerInterceptor {
         if (group.health().isDamaged() && !(method.equals(RANGE) && group.members().size() == 1)) {
             return ErrorMapper.DAMAGED;
         }
-        return isCorrupt(keyspace) && !WRITES.contains(method) ? CORRUPT : null;
+        return isCorrupt(keyspace) && !MethodTrait.BLIND_WRITE.appliesTo(method) ? CORRUPT : null;
     }
 }

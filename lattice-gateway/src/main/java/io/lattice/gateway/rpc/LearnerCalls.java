@@ -6,12 +6,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.proto.etcdserverpb.KVGrpc;
-import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
-import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.statemachine.txn.Refusal;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /// A gRPC interceptor that, while this node is a learner, refuses the calls that an etcd learner
@@ -21,13 +19,6 @@ import java.util.function.BooleanSupplier;
 ///
 /// @param learns reports whether this node is a learner
 public record LearnerCalls(BooleanSupplier learns) implements ServerInterceptor {
-    private static final Set<String> SERVED =
-            Set.of(
-                    MaintenanceGrpc.getStatusMethod().getFullMethodName(),
-                    MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
-                    InspectGrpc.getWatchersMethod().getFullMethodName(),
-                    InspectGrpc.getLoadMethod().getFullMethodName(),
-                    InspectGrpc.getStatusMethod().getFullMethodName());
 
     private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
 
@@ -35,7 +26,7 @@ public record LearnerCalls(BooleanSupplier learns) implements ServerInterceptor 
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         String method = call.getMethodDescriptor().getFullMethodName();
-        if (SERVED.contains(method) || !learns.getAsBoolean()) {
+        if (MethodTrait.ON_LEARNER.appliesTo(method) || !learns.getAsBoolean()) {
             return next.startCall(call, headers);
         }
         if (method.equals(RANGE)) {

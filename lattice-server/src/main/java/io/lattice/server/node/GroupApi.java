@@ -155,7 +155,7 @@ final class GroupApi {
                         requireLeader,
                         authentication.gate(),
                         fence,
-                        new FollowedUsers(raft, relay, TenantFence::repairs));
+                        new FollowedUsers(raft, relay));
         List<ServerInterceptor> beforeData = List.of(arriving, corruptMember, new SpaceGate(space));
         return Stream.concat(dataServices().map(behind(beforeData)), clusterServices(space))
                 .map(behind(beforeAll))

@@ -6,15 +6,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.grpc.health.v1.HealthGrpc;
+import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.PackedMessages;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
 import io.lattice.proto.etcdserverpb.KVGrpc;
-import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
-import io.lattice.proto.v3electionpb.ElectionGrpc;
-import io.lattice.proto.v3lockpb.LockGrpc;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.statemachine.metrics.Timings;
 import io.prometheus.client.Collector;
@@ -25,7 +22,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -44,18 +40,6 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
     /// The lowest bucket bound that the standard gRPC histogram exports.
     private static final double GRPC_BOUND_MIN_SECONDS = 0.005;
-
-    private static final Set<String> WRITES = Set.of("Put", "DeleteRange", "Txn", "Compact");
-
-    /// The methods whose calls last until an event that the client waits for. Calls with a request
-    /// stream are treated the same way.
-    private static final Set<String> WAITS =
-            Set.of(
-                    LockGrpc.getLockMethod().getFullMethodName(),
-                    MaintenanceGrpc.getSnapshotMethod().getFullMethodName(),
-                    ElectionGrpc.getCampaignMethod().getFullMethodName(),
-                    ElectionGrpc.getObserveMethod().getFullMethodName(),
-                    HealthGrpc.getWatchMethod().getFullMethodName());
 
     private final Map<String, Method> methods = new HashMap<>();
     private final Method unknown =
@@ -90,8 +74,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
                                 service.getName(),
                                 String.valueOf(method.getBareMethodName()),
                                 method.getType(),
-                                !method.getType().clientSendsOneMessage()
-                                        || WAITS.contains(method.getFullMethodName())));
+                                MethodTrait.UNTIMED.appliesTo(method)));
             }
         }
     }
@@ -245,7 +228,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     long undecidedWrites() {
         long count = 0;
         for (Method method : methods.values()) {
-            if (WRITES.contains(method.name)) {
+            if (MethodTrait.KEY_WRITE.appliesTo(method.service + "/" + method.name)) {
                 count += method.handled[Status.Code.UNAVAILABLE.value()].sum();
             }
         }
