@@ -1,6 +1,7 @@
 """Reduces rounds to medians and spreads, and compares those of etcd and Lattice in a Markdown table."""
 
 import dataclasses
+import math
 import statistics
 from collections.abc import Sequence
 from typing import TypedDict
@@ -45,6 +46,12 @@ def with_spread(values: Sequence[float], unit: str) -> str:
     figure = figure_of(values)
     median, spread = figure["median"], 50 * figure["spread"]
     return f"{median:,.{0 if median >= 100 else 1 if median >= 10 else 2}f} {unit} ±{spread:.0f} %"
+
+
+def with_interval(ordered: Sequence[float]) -> str:
+    """Returns the median of sorted percentages, and the ranks that enclose the true one in about 95 % of all runs."""
+    outside = max(0, math.floor(len(ordered) / 2 - math.sqrt(len(ordered))))
+    return f"{statistics.median(ordered):.1f} % ({ordered[outside]:.1f} to {ordered[-1 - outside]:.1f})"
 
 
 def table(rows: Sequence[Row]) -> str:
