@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.member.Membership;
+import io.lattice.statemachine.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,7 +97,7 @@ class KilledWhileJoiningTest {
             assertThat(nodes.awaitLeader().handle().view().listeners()).isEmpty();
             nodes.stop(back);
         }
-        long seed = Long.getLong("lattice.seed", System.nanoTime());
+        long seed = Seeds.single();
         System.out.println("-Dlattice.seed=" + seed);
         Random random = new Random(seed);
         for (int round = 0; round < ROUNDS; round++) {

@@ -10,6 +10,21 @@ public final class Seeds {
 
     private Seeds() {}
 
+    /// Returns the seed of `-Dlattice.seed=N`, or else the commit's.
+    public static long single() {
+        return Long.getLong("lattice.seed", ofCommit());
+    }
+
+    /// Returns the seed of `-Dlattice.seed=N` alone, or else this many of the commit's.
+    public static LongStream several(long count) {
+        return LongStream.range(
+                single(), single() + (Long.getLong("lattice.seed") == null ? count : 1));
+    }
+
+    private static long ofCommit() {
+        return Long.getLong("model.first", 0);
+    }
+
     /// The seeds of one test.
     ///
     /// @param usual how many, unless the command line says otherwise
@@ -18,7 +33,7 @@ public final class Seeds {
         if (single != null) {
             return LongStream.of(single);
         }
-        long first = Long.getLong("model.first", 0);
+        long first = ofCommit();
         return LongStream.range(first, first + Long.getLong("model.seeds", usual));
     }
 }

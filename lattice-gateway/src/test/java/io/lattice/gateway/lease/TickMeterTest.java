@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.command.LeaseTicked;
+import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,10 +23,7 @@ class TickMeterTest {
     private static final long MS = 1_000_000;
 
     static LongStream seeds() {
-        Long given = Long.getLong("lattice.seed");
-        return given != null
-                ? LongStream.of(given)
-                : ThreadLocalRandom.current().longs(SEEDS, 0, 1L << 32);
+        return Seeds.several(SEEDS);
     }
 
     @ParameterizedTest(name = "-Dlattice.seed={0}")

@@ -3,13 +3,13 @@ package io.lattice.it.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.CommitSeed;
 import io.lattice.it.Needs;
 import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,8 +55,7 @@ class LatticeDifferentialTest {
     }
 
     private static Coverage run(String name, int nodes, int sequences, SequenceSource source) {
-        Long given = Long.getLong("lattice.seed");
-        long seed = given != null ? given : ThreadLocalRandom.current().nextLong(1L << 32);
+        long seed = CommitSeed.of(name);
         System.out.printf("%s: -Dlattice.seed=%d -Dlattice.sequences=%d%n", name, seed, sequences);
         DifferentialRun.Pair[] used = new DifferentialRun.Pair[1];
         Coverage coverage =

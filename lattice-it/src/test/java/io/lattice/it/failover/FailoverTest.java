@@ -3,6 +3,7 @@ package io.lattice.it.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.CommitSeed;
 import io.lattice.it.cluster.DiskFaults;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -11,7 +12,6 @@ import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.TestNetwork;
 import io.lattice.it.manifest.ControlPlane;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,7 +95,7 @@ class FailoverTest {
     }
 
     static FailoverRun run(TestCluster cluster, List<ClusterTenant> tenants) {
-        long seed = ThreadLocalRandom.current().nextLong(1L << 32);
+        long seed = CommitSeed.of("failover");
         System.out.printf("seed %d%n", seed);
         return new FailoverRun(cluster, tenants, seed, System.out::println);
     }

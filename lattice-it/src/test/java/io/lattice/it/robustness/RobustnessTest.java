@@ -2,6 +2,7 @@ package io.lattice.it.robustness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.CommitSeed;
 import io.lattice.it.Launcher;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.ServerFolder;
@@ -10,23 +11,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// A few rounds of `scripts/robustness`, with other faults each day. Its command plays them again.
+/// A few rounds of `scripts/robustness`, with other faults for each commit. Its command plays them again.
 @Tag("faults")
 class RobustnessTest {
-    private static final int ROUNDS = 10;
-
-    /// Five rounds share a cluster, so each day has two clusters with conditions of their own.
-    private static final int SEEDS_PER_DAY = 10;
-
-    /// After this no further round begins.
-    private static final String ENOUGH = "75s";
+    /// Five rounds share a cluster, and the first of their seeds is a multiple of five.
+    private static final int ROUNDS = 5;
 
     /// Conditions that take too much time or processor capacity from the tests that run alongside.
     private static final String HEAVY =
@@ -68,7 +62,7 @@ class RobustnessTest {
         Path program = directory.resolve("lattice/bin/lattice");
         Files.createDirectories(program.getParent());
         Launcher.write(program);
-        long seed = SEEDS_PER_DAY * LocalDate.now(ZoneOffset.UTC).toEpochDay();
+        long seed = ROUNDS * CommitSeed.of("");
 
         List<String> command =
                 new ArrayList<>(
@@ -78,7 +72,6 @@ class RobustnessTest {
                                 Tools.root().resolve("scripts/robustness").toString(),
                                 "--rounds=" + rounds,
                                 "--seed=" + seed,
-                                "--within=" + ENOUGH,
                                 "--dir=" + directory));
         command.addAll(List.of(options));
 

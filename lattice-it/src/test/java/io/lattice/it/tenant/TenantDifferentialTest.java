@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import io.lattice.it.Clusters;
+import io.lattice.it.CommitSeed;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
@@ -20,7 +21,6 @@ import io.lattice.it.differential.SequenceSource;
 import io.lattice.it.differential.Store;
 import io.lattice.it.differential.StoreReply;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -102,8 +102,7 @@ class TenantDifferentialTest {
 
     private static Coverage run(
             TestCluster lattice, String tenant, SequenceSource source, int sequences) {
-        Long given = Long.getLong("lattice.seed");
-        long seed = given != null ? given : ThreadLocalRandom.current().nextLong(1L << 32);
+        long seed = CommitSeed.of(tenant);
         System.out.printf("tenant %s: -Dlattice.seed=%d%n", tenant, seed);
         TestCluster etcd;
         synchronized (CLUSTERS) {

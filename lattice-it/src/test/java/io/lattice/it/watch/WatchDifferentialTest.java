@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.CommitSeed;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.CombinedNodes;
@@ -28,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -107,8 +107,7 @@ class WatchDifferentialTest {
         int nodes = cluster.size();
         etcd = CLUSTERS.plain("etcd-" + nodes, new EtcdKind(false), 1);
 
-        Long given = Long.getLong("lattice.seed");
-        long seed = given != null ? given : ThreadLocalRandom.current().nextLong(1L << 32);
+        long seed = CommitSeed.of(nodes + " nodes");
         System.out.printf("watches, %d nodes: -Dlattice.seed=%d%n", nodes, seed);
         current = 1;
         compacted = -1;

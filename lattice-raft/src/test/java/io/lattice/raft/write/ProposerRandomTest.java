@@ -10,6 +10,7 @@ import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.PutResponse;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.raft.peer.FakePeers;
+import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;
@@ -18,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,10 +34,7 @@ class ProposerRandomTest {
     private static final int PAUSE_US = 2_000;
 
     static LongStream seeds() {
-        Long given = Long.getLong("lattice.seed");
-        return given != null
-                ? LongStream.of(given)
-                : ThreadLocalRandom.current().longs(SEEDS, 0, 1L << 32);
+        return Seeds.several(SEEDS);
     }
 
     @ParameterizedTest(name = "-Dlattice.seed={0}")

@@ -3,6 +3,7 @@ package io.lattice.statemachine.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.statemachine.Seeds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -46,7 +47,7 @@ class KeySpansTest {
 
     @Test
     void randomRangesAreCoveredIfEachOfTheirKeysIs() {
-        long seed = new Random().nextLong();
+        long seed = Seeds.single();
         Random random = new Random(seed);
         // Every range here begins at one of these, and so does each gap between ranges.
         List<ByteString> keys = strings(3);

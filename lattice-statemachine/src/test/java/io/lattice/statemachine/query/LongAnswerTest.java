@@ -17,6 +17,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.apply.StoreDriver;
 import java.nio.file.Path;
 import java.util.Random;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class LongAnswerTest {
-    private static final long SEED = Long.getLong("lattice.seed", System.nanoTime());
+    private static final long SEED = Seeds.single();
     private static final int KEYS = 60;
     private static final int WRITES = 400;
 
