@@ -490,10 +490,11 @@
               <artifactId>maven-surefire-plugin</artifactId>
               <configuration>
                 <skip>${lattice.tests.joined}</skip>
+                <redirectTestOutputToFile>true</redirectTestOutputToFile>
                 <!-- FairFailures says which failures count all the same. -->
                 <rerunFailingTestsCount>1</rerunFailingTestsCount>
                 <systemPropertyVariables>
-                  <lattice.failures>${maven.multiModuleProjectDirectory}/target/failures</lattice.failures>
+                  <lattice.notes>${maven.multiModuleProjectDirectory}/target/test-run</lattice.notes>
                 </systemPropertyVariables>
               </configuration>
             </plugin>

@@ -15,7 +15,17 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        # Together, these jobs run what `.ci/run --all` runs.
+        command:
+          - make lint test
+          - make test-faults ARGS=core
+          - make test-faults ARGS=recovery
+          - make test-faults ARGS=tenants
+          - make test-faults ARGS=etcd
     # The tests run as root, install Debian packages, and create network and mount namespaces.
     container:
       image: debian:trixie
@@ -41,7 +51,16 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - name: Run the linters and all tests
+      - name: Run the checks
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run --all
+          ${{ matrix.command }}
+      - name: Keep the output of a failed run
+        if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: output-${{ strategy.job-index }}
+          path: |
+            target/test-run
+            */target/surefire-reports
+          retention-days: 7

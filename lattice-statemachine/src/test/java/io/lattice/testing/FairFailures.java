@@ -10,11 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
-/// Notes tests that fail while the machine has its processors. `make test` repeats a failed test, since a host that takes the
-/// processors away for seconds lets leaders fall and requests time out; but what failed without that stays failed.
+/// Decides which failures count although `scripts/test` has repeated the test and it has passed. A
+/// host that takes the processors away for seconds makes leaders fall and requests time out. Only
+/// such a [timeout][Timeouts] is pardoned, and a wrong result never is.
 ///
 /// Shared hosts always take a little. So what counts is a second and more than a tenth of the test's time.
 public final class FairFailures implements TestExecutionListener {
@@ -30,7 +33,9 @@ public final class FairFailures implements TestExecutionListener {
     private static final int REASON_LINES = 60;
     private static final int REASON_WIDTH = 4_000;
 
-    private final String notes = System.getProperty("lattice.failures", "");
+    /// The folder for the files `failures` and `pardons`; nothing is noted if it is empty.
+    private final String notes = System.getProperty("lattice.notes", "");
+
     private final Map<String, Moment> began = new ConcurrentHashMap<>();
 
     /// @param takenMs what the host had taken away by then
@@ -54,19 +59,27 @@ public final class FairFailures implements TestExecutionListener {
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         Moment begin = began.remove(test.getUniqueId());
-        if (result.getStatus() == TestExecutionResult.Status.FAILED
-                && !notes.isEmpty()
-                && (isBrokenPromise(result) || !begin.wasMuchStolenUntil(Moment.now()))) {
-            note(test.getUniqueId() + System.lineSeparator() + reason(result));
+        if (result.getStatus() != TestExecutionResult.Status.FAILED || notes.isEmpty()) {
+            return;
         }
+        boolean pardoned =
+                result.getThrowable().filter(Timeouts::isTimeout).isPresent()
+                        && begin.wasMuchStolenUntil(Moment.now());
+        note(
+                pardoned ? "pardons" : "failures",
+                name(test) + System.lineSeparator() + reason(result));
     }
 
-    /// What `scripts/robustness` has found, whatever the host did.
-    private static boolean isBrokenPromise(TestExecutionResult result) {
-        return result.getThrowable()
-                .map(Throwable::getMessage)
-                .filter(text -> text.contains("  BROKEN "))
-                .isPresent();
+    /// Returns the test's name as Maven's option `-Dtest` takes it, and then its display name.
+    private static String name(TestIdentifier test) {
+        String selector =
+                switch (test.getSource().orElse(null)) {
+                    case MethodSource method ->
+                            method.getClassName() + "#" + method.getMethodName();
+                    case ClassSource type -> type.getClassName();
+                    case null, default -> test.getUniqueId();
+                };
+        return selector + " " + test.getDisplayName().lines().findFirst().orElse("");
     }
 
     /// Its beginning: the end of a run's output is what CI shows.
@@ -78,10 +91,13 @@ public final class FairFailures implements TestExecutionListener {
                 .collect(Collectors.joining(System.lineSeparator(), "", System.lineSeparator()));
     }
 
-    private void note(String failure) {
+    private void note(String file, String failure) {
         try {
             Files.writeString(
-                    Path.of(notes), failure, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+                    Path.of(notes, file),
+                    failure,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
