@@ -136,7 +136,8 @@ final class NodeRunner {
 
     private static String explain(Exception failure, LatticeConfig config) {
         LatticeConfig.Paths paths = config.paths();
-        return FileFailures.locate(describe(failure), paths.dataDir(), paths.walDir());
+        String description = describe(failure);
+        return description + FileFailures.advice(description, paths.dataDir(), paths.walDir());
     }
 
     /// Returns the messages of a failure and its causes, without repetitions.

@@ -103,11 +103,11 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             restore(dataDirectory);
         } catch (IOException | UncheckedIOException e) {
             String message = String.valueOf(e.getMessage());
-            String located = FileFailures.locate(message, path, dataDirectory);
-            if (located.equals(message)) {
+            String advice = FileFailures.advice(message, path, dataDirectory);
+            if (advice.isEmpty()) {
                 throw e;
             }
-            throw new IOException(located, e);
+            throw new IOException(message + advice, e);
         }
         return Main.DONE;
     }

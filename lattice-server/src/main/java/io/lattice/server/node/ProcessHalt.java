@@ -1,8 +1,12 @@
 package io.lattice.server.node;
 
+import com.google.common.base.Throwables;
+import io.lattice.server.backup.objects.FileFailures;
+import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.OutputQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +38,12 @@ public final class ProcessHalt {
     /// Halts the process immediately, because continuing could lose acknowledged writes or make
     /// replicas diverge.
     static void halt(String what, Throwable cause) {
+        halt(what, cause, null);
+    }
+
+    /// Halts the process. With the node's directories, the message also gives the reason and the disks
+    /// to check.
+    static void halt(String what, Throwable cause, LatticeConfig.@Nullable Paths paths) {
         try {
             // Logging may load classes from a disk that hangs, and must not keep the process alive.
             Thread.ofPlatform()
@@ -43,10 +53,20 @@ public final class ProcessHalt {
                         LockSupport.parkNanos(HALT_NANOS);
                         Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
                     });
-            LOG.error("ending the process: {}", what, cause);
+            LOG.error(
+                    "ending the process: {}",
+                    paths == null ? what : explain(what, cause, paths),
+                    cause);
             OutputQueue.flushAll();
         } finally {
             Runtime.getRuntime().halt(FATAL_EXIT_STATUS);
         }
+    }
+
+    private static String explain(String what, Throwable cause, LatticeConfig.Paths paths) {
+        String reason = Throwables.getRootCause(cause).getMessage();
+        String text =
+                reason == null || what.contains(reason) ? what : String.join(": ", what, reason);
+        return text.concat(FileFailures.advice(text, paths.dataDir(), paths.walDir()));
     }
 }

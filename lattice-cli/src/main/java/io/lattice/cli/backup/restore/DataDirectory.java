@@ -51,7 +51,7 @@ public final class DataDirectory {
             }
             SeenNames.restore(directory, formerOwners);
         } catch (IOException | RuntimeException e) {
-            FileFailures.throwIfFull(e, "--data-dir", directory);
+            FileFailures.throwIfOfDisk(e, "--data-dir", directory);
             throw e;
         }
     }

@@ -44,7 +44,7 @@ public final class Scratch implements Closeable {
         try {
             return create(parent);
         } catch (IOException e) {
-            FileFailures.throwIfFull(e, "--work-dir", parent);
+            FileFailures.throwIfOfDisk(e, "--work-dir", parent);
             throw e;
         }
     }

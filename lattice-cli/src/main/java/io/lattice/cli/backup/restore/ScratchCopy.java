@@ -53,7 +53,7 @@ public final class ScratchCopy implements Closeable {
                     scratch, StateStore.open(database, StoreOptions.defaults()), keyspace);
         } catch (IOException | RuntimeException e) {
             scratch.close();
-            FileFailures.throwIfFull(e, "--work-dir", workDirectory);
+            FileFailures.throwIfOfDisk(e, "--work-dir", workDirectory);
             throw e;
         }
     }
@@ -93,7 +93,7 @@ public final class ScratchCopy implements Closeable {
             FileTrees.sync(unfinished);
             FileTrees.moveOver(unfinished, file.toAbsolutePath());
         } catch (IOException e) {
-            FileFailures.throwIfFull(e, "--output", file);
+            FileFailures.throwIfOfDisk(e, "--output", file);
             throw e;
         } finally {
             Files.deleteIfExists(unfinished);

@@ -232,7 +232,7 @@ public final class Standby {
                 try (InputStream object = objects.open(timeline.path(segment))) {
                     Files.copy(object, file, StandardCopyOption.REPLACE_EXISTING);
                 } catch (IOException e) {
-                    FileFailures.throwIfFull(e, "--work-dir", archive.workDirectory());
+                    FileFailures.throwIfOfDisk(e, "--work-dir", archive.workDirectory());
                     throw e;
                 }
                 // An import cannot be taken back, so the segment is verified first.

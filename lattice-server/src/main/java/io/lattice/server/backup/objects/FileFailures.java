@@ -1,7 +1,9 @@
 package io.lattice.server.backup.objects;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Iterables;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
@@ -10,7 +12,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// Explains failures of file operations. Several of Java's exceptions name only the file.
 public final class FileFailures {
@@ -37,20 +38,33 @@ public final class FileFailures {
         };
     }
 
-    /// Returns the description of a failure with the places that may have caused it, if it blames a
+    /// Returns a clause with the places that may have caused a failure, if its description blames a
     /// disk and names none of them. Java gives no file for a failed read, write or fsync.
-    public static String locate(String description, Path one, Path other) {
-        boolean ofDisk =
-                Stream.concat(FULL.stream(), FAILING.stream()).anyMatch(description::contains);
-        boolean located =
-                description.contains(one.toString()) || description.contains(other.toString());
-        return ofDisk && !located
-                ? "%s; check the disks of %s and %s".formatted(description, one, other)
-                : description;
+    ///
+    /// This method links no lambda, because it runs on the way to a fatal exit.
+    public static String advice(String description, Path one, Path other) {
+        if (description.contains(one.toString()) || description.contains(other.toString())) {
+            return "";
+        }
+        for (String reason : Iterables.concat(FULL, FAILING)) {
+            if (description.contains(reason)) {
+                return "; check the disks of %s and %s".formatted(one, other);
+            }
+        }
+        return "";
     }
 
-    /// Throws an exception that names an option and its path, if a failure is due to a full disk.
-    public static void throwIfFull(Exception failure, String option, Path path) throws IOException {
+    /// Throws an exception that names an option and its path, if a failure is due to a full disk,
+    /// or to a failing disk that it does not name.
+    public static void throwIfOfDisk(Exception failure, String option, Path path)
+            throws IOException {
+        Throwable checked = failure instanceof UncheckedIOException ? failure.getCause() : failure;
+        if (checked != null && FAILING.contains(String.valueOf(checked.getMessage()))) {
+            throw new IOException(
+                    "%s: the disk of %s has failed (%s)"
+                            .formatted(option, path, checked.getMessage()),
+                    failure);
+        }
         String text = String.valueOf(Throwables.getRootCause(failure).getMessage());
         for (String reason : FULL) {
             if (text.contains(reason)) {
