@@ -115,7 +115,7 @@ public final class DiskFaults {
 
     /// Injects a fault into one operation on the node's files, and empties the node's journal.
     ///
-    /// @param pattern an extended shell pattern for absolute paths
+    /// @param pattern a pattern for absolute paths, as `disk_fault.c` describes it
     public void inject(NodeSpec node, Mode mode, Operation operation, String pattern) {
         Path next = control(node).resolveSibling("disk-fault.next");
         try {

@@ -5,6 +5,8 @@
  * operation and an extended shell pattern for the absolute path, in which * matches slashes too. The file is read at each
  * operation. While it is absent, all operations pass.
  *
+ * A pattern that begins with = is a plain path instead, in which # stands for a hexadecimal number or a time.
+ *
  * The operations are create, write, fsync, rename, link, unlink, truncate and read, and "any" stands for all of them. The
  * path of a rename or a link is its destination. Standard output and standard error never fail.
  *
@@ -96,9 +98,25 @@ static void fill_disk(const char *operation, const char *path) {
 /* A full disk usually still syncs and renames, which lets a careless program publish a file that it could not write. */
 static bool needs_space(const char *operation) { return is(operation, "create") || is(operation, "write"); }
 
+/* fnmatch takes milliseconds for a pattern with several numbers. */
+static bool is_of_kind(const char *kind, const char *path) {
+    for (; *kind != '\0'; kind++) {
+        size_t length = *kind == '#' ? strspn(path, "0123456789abcdefABCDEFTZ") : *kind == *path;
+        if (length == 0) {
+            return false;
+        }
+        path += length;
+    }
+    return path[strspn(path, "/")] == '\0';
+}
+
+static bool matches(const char *pattern, const char *path) {
+    return pattern[0] == '=' ? is_of_kind(pattern + 1, path) : fnmatch(pattern, path, FNM_EXTMATCH) == 0;
+}
+
 static int apply(const struct rule *rule, const char *operation, const char *path) {
     bool chosen = is(rule->operation, "any") || is(rule->operation, operation) || (is(rule->mode, "full") && needs_space(operation));
-    if (!chosen || fnmatch(rule->pattern, path, FNM_EXTMATCH) != 0) {
+    if (!chosen || !matches(rule->pattern, path)) {
         return PASS;
     }
     if (is(rule->mode, "hang")) {

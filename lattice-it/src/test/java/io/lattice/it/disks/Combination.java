@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 ///
 /// @param kind a path in the node's directory, with `#` for each number or id
 record Combination(Operation operation, String kind, Mode mode) {
-    /// A whole word that is a number, or a part of an id such as a UUID.
+    /// A whole word that is a number, a time, or a part of an id such as a UUID.
     private static final Pattern NUMBER =
-            Pattern.compile("(?<![\\p{Alnum}])(\\d+|\\p{XDigit}{4,})(?![\\p{Alnum}])");
+            Pattern.compile("(?<![\\p{Alnum}])(\\d+|\\p{XDigit}{4,}|\\d+T\\d+Z)(?![\\p{Alnum}])");
 
     /// Returns all ways in which the operations of a recording can fail, in a stable order.
     static List<Combination> of(List<Access> recording, Path directory) {
@@ -39,9 +39,9 @@ record Combination(Operation operation, String kind, Mode mode) {
         return NUMBER.matcher(path).replaceAll("#");
     }
 
-    /// Returns the extended shell pattern for the files of this kind.
+    /// Returns the fault library's pattern for the files of this kind.
     String pattern(Path directory) {
-        return directory.resolve(kind.replace("#", "+([[:xdigit:]])")) + "*(/)";
+        return "=" + directory.resolve(kind);
     }
 
     /// Returns the system's text for the error, or null if the operation reports none.

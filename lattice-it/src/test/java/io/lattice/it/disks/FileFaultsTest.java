@@ -45,11 +45,18 @@ class FileFaultsTest {
     /// The faults that have once broken a promise must be recorded and reached in every run.
     private static final Map<ScenarioKind, String> ALWAYS =
             Map.of(
-                    ScenarioKind.CONFLICTING_SEGMENT, "unlink wal/ID/current/log_inprogress_# EIO",
-                    ScenarioKind.INSTALLATION, "rename data/groups/ID/snapshots EIO",
-                    ScenarioKind.FIRST_START, "create wal/ID/current ENOSPC",
-                    ScenarioKind.RESTART, "read wal/ID/current/log_#-# EIO",
-                    ScenarioKind.VOTE, "write wal/ID/current/raft-meta.tmp ENOSPC");
+                    ScenarioKind.CONFLICTING_SEGMENT,
+                    "unlink wal/ID/current/log_inprogress_# EIO",
+                    ScenarioKind.INSTALLATION,
+                    "rename data/groups/ID/snapshots EIO",
+                    ScenarioKind.FIRST_START,
+                    "create wal/ID/current ENOSPC",
+                    ScenarioKind.RESTART,
+                    "read wal/ID/current/log_#-# EIO",
+                    ScenarioKind.BACKUP_RESTORE,
+                    "read data/restored.tmp/snapshot EIO",
+                    ScenarioKind.VOTE,
+                    "write wal/ID/current/raft-meta.tmp ENOSPC");
 
     private static final Path DIRECTORY = ServerFolder.of("FileFaultsTest");
 

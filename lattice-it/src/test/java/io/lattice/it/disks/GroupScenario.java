@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /// A scenario in a group of three nodes, each behind a [Door]. The victim has the index 0.
 abstract class GroupScenario extends Scenario {
@@ -80,7 +81,7 @@ abstract class GroupScenario extends Scenario {
     @Override
     void afterKill() throws IOException {
         if (confirming) {
-            String log = new LogFiles(victim.node()).content();
+            Set<String> log = Writes.keysIn(new LogFiles(victim.node()).content());
             assertThat(writes.acknowledged().stream().filter(key -> !log.contains(key)))
                     .as("writes that the node has confirmed, but that are not in its log")
                     .isEmpty();

@@ -100,7 +100,7 @@ final class Play {
         assertThat(lastError())
                 .as("the last error")
                 .contains(fault.error())
-                .containsAnyOf(node.directory().toString(), "Raft log")
+                .contains(node.directory().toString())
                 .doesNotContain(WRONG_DIAGNOSES);
     }
 

@@ -12,6 +12,9 @@ import io.lattice.proto.etcdserverpb.RequestOp;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Writes keys, and remembers those that were acknowledged. Each value equals its key, and is
@@ -21,12 +24,18 @@ final class Writes {
     static final int BALLAST_BYTES = 1_375_000;
 
     private static final long TIMEOUT_SECONDS = 3;
+    private static final Pattern KEY = Pattern.compile("written/\\d{7}");
 
     private final List<String> acknowledged = new ArrayList<>();
     private int attempts;
 
     static PutRequest request(String key, ByteString value) {
         return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value).build();
+    }
+
+    /// Returns the keys that occur in the content of a file.
+    static Set<String> keysIn(String content) {
+        return KEY.matcher(content).results().map(MatchResult::group).collect(Collectors.toSet());
     }
 
     /// Returns whether a write of a new key was acknowledged.
