@@ -208,7 +208,9 @@ final class Findings {
                     node.getRolesCount() == 0
                             ? "Start it again. It is in no group, so run `lattice node remove %s` if it is gone for good."
                                     .formatted(name)
-                            : "Start it again. If its disk is lost or its log names a damaged file, follow docs/replace-a-disk.md.");
+                            : damaged
+                                    ? "Repair its damaged store."
+                                    : "Start it again. If its disk is lost or its log names a damaged file, follow docs/replace-a-disk.md.");
         } else if (!damaged && !node.getSickness().isEmpty()) {
             findings.problem(
                     "LatticeNodeSick",
@@ -238,9 +240,11 @@ final class Findings {
                         .orElse(0);
         return switch (fewestVoters) {
             case 1 ->
-                    "No other voter has its data. Keep its directories, and restore a backup. See LatticeStoreDamaged in docs/troubleshooting.md.";
+                    "No other voter has its data. Try `etcdctl snapshot save` before you stop it. If that fails, keep its directories, and restore a backup. See LatticeStoreDamaged in docs/troubleshooting.md.";
             case 2 ->
-                    "The other voter has no majority without it, so remove it from the cluster before you stop it. See LatticeStoreDamaged in docs/troubleshooting.md.";
+                    down.contains(node)
+                            ? "Start it once, and remove it from the cluster if it stays up. If it exits again, force the group on the other voter. See LatticeStoreDamaged in docs/troubleshooting.md."
+                            : "The other voter has no majority without it, so remove it from the cluster before you stop it. See LatticeStoreDamaged in docs/troubleshooting.md.";
             default ->
                     "Replace its data as docs/replace-a-disk.md describes. A restart does not repair it.";
         };

@@ -135,9 +135,11 @@ final class InitCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         out.printf("lattice: %d node(s) in %s; start each with%n", nodes, target);
         for (String node : DevConfig.nodeIds(nodes)) {
-            out.printf("  lattice start --config %s%n", target.resolve(node, "lattice.toml"));
+            out.printf(
+                    "  lattice start --config %s%n",
+                    shellQuote(target.resolve(node, "lattice.toml")));
         }
-        out.printf("and use them with%n  . %s%n", target.resolve("etcdctl.env"));
+        out.printf("and use them with%n  . %s%n", shellQuote(target.resolve("etcdctl.env")));
         out.println("  etcdctl put hello world");
     }
 

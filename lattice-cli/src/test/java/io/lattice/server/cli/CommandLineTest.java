@@ -138,6 +138,16 @@ class CommandLineTest {
     }
 
     @Test
+    void initPrintsCommandsThatWorkWithASpaceInThePath() {
+        assertThat(run("init", "--dev", path("my c"), "--insecure")).isEqualTo(DONE);
+
+        assertThat(out.toString())
+                .contains(
+                        "--config '" + path("my c/n1/lattice.toml") + "'",
+                        ". '" + path("my c/etcdctl.env") + "'");
+    }
+
+    @Test
     void checkReportsAllProblems() throws IOException {
         Path file = Files.writeString(directory.resolve("bad.toml"), "a = 1\n[raft]\nb = 2\n");
 

@@ -99,7 +99,8 @@ class DamagedNodeTest {
         cluster.startNode(0);
         awaitNamed(0, table);
 
-        assertThat(status()).contains("restore a backup");
+        assertThat(status())
+                .contains("`etcdctl snapshot save` before you stop it", "restore a backup");
         assertUnhealthyButAlive(0);
         assertThat(get(0, "other").getCount()).isEqualTo(1);
         assertThatThrownBy(() -> get(0, "key")).hasMessage(REFUSED);
@@ -112,6 +113,24 @@ class DamagedNodeTest {
         assertThat(cluster.process(0).awaitExit(LIMIT)).isNotZero();
         assertThat(cluster.process(0).logText().lines().toList().getLast())
                 .contains(current + " is damaged", "docs/replace-a-disk.md");
+    }
+
+    @Test
+    void theAdviceForTwoVotersDependsOnWhetherTheDamagedOneRuns() throws IOException {
+        cluster = CLUSTERS.plain("two", new LatticeKind(SETTINGS), 2);
+        int follower = 1 - cluster.awaitLeader();
+        put(follower, "key");
+        awaitNamed(follower, damage(follower));
+        assertThat(status()).contains("remove it from the cluster before you stop it");
+
+        cluster.kill(follower);
+
+        Await.until(
+                "the advice changes",
+                LIMIT,
+                () -> status().contains("Start it once"),
+                this::status);
+        assertThat(status()).doesNotContain("before you stop it", "replace-a-disk.md");
     }
 
     @Test
