@@ -2,6 +2,7 @@ package io.lattice.it.disks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.CommitSeed;
 import io.lattice.it.cluster.DiskFaults;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.cluster.TestCluster;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// them all.
 @Tag("faults")
 class FileFaultsTest {
-    private static final long SEED = Long.getLong("lattice.seed", 1);
+    private static final long SEED = CommitSeed.of("file faults");
 
     /// How many combinations the seed chooses in each scenario.
     private static final int SHARE = Integer.getInteger("lattice.disks.share", 1);
