@@ -1,6 +1,7 @@
 package io.lattice.raft;
 
 import io.lattice.proto.command.ClusterMember;
+import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.Sickness;
 import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.leader.Leadership;
@@ -12,6 +13,7 @@ import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
@@ -29,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftConfiguration;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +43,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A handle lives as long as its [GroupMember]. The handle and all objects that it returns are
 /// thread-safe.
-public final class GroupHandle {
+public final class GroupHandle implements GroupReplica {
     private static final Logger LOG = LoggerFactory.getLogger(GroupHandle.class);
 
     private final RaftView view;
@@ -89,6 +92,31 @@ public final class GroupHandle {
         return proposer;
     }
 
+    @Override
+    public void propose(Command command, Proposer.Completion completion) {
+        proposer.propose(command, completion);
+    }
+
+    @Override
+    public void catchUp(long deadlineNanos, Runnable current, Consumer<ProposalFailure> failed) {
+        readIndex.await(deadlineNanos, current, failed);
+    }
+
+    @Override
+    public long term() {
+        return view.term();
+    }
+
+    @Override
+    public boolean isReadyLeader() {
+        return view.isReadyLeader();
+    }
+
+    @Override
+    public boolean knowsLeader() {
+        return view.leader() != null;
+    }
+
     public ReadIndex readIndex() {
         return readIndex;
     }
@@ -124,20 +152,9 @@ public final class GroupHandle {
         return view;
     }
 
-    /// Returns the state store to read from. Call this method for each read, because a snapshot
-    /// from the leader replaces the store.
+    @Override
     public StateStore store() {
         return stateMachine.store();
-    }
-
-    /// Returns whether a store that the caller is reading is still the current one. If it is not,
-    /// the store is due to be closed, and closing it waits for its readers.
-    public boolean isCurrent(StateStore read) {
-        try {
-            return store() == read;
-        } catch (StoreUnavailableException e) {
-            return false;
-        }
     }
 
     /// Returns the latest users and roles that this node knows for a keyspace (one etcd key space
@@ -146,20 +163,14 @@ public final class GroupHandle {
         return stateMachine.auth(keyspace);
     }
 
-    /// Returns the latest state that this node knows for a keyspace. Works even while the state
-    /// store is unavailable.
+    @Override
     public Keyspace keyspace(int id) {
         return stateMachine.keyspace(id);
     }
 
-    /// Returns the [FeatureLevel] that all members support, as far as this node knows.
+    @Override
     public int featureLevel() {
         return stateMachine.featureLevel();
-    }
-
-    /// Returns whether this node knows that all members support a [FeatureLevel].
-    public boolean has(int featureLevel) {
-        return stateMachine.featureLevel() >= featureLevel;
     }
 
     /// Registers a callback for the auth tokens that later log entries issue and revoke.
@@ -167,8 +178,7 @@ public final class GroupHandle {
         stateMachine.tellOfTokens(listener);
     }
 
-    /// Frees the disk space on this node that a keyspace's deleted and compacted data occupies. May
-    /// take a long time.
+    @Override
     public void reclaim(int keyspace) throws IOException {
         stateMachine.reclaim(keyspace);
     }

@@ -8,6 +8,7 @@ import io.lattice.gateway.rpc.Proposals;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.proto.command.Command;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
@@ -106,7 +107,7 @@ public final class Blocking {
     /// Proposes a command, and waits until this node has applied it.
     ///
     /// @throws RefusalException if the group refuses the command
-    public static Outcome.Applied propose(GroupHandle group, Command command, Deadline deadline)
+    public static Outcome.Applied propose(GroupReplica group, Command command, Deadline deadline)
             throws InterruptedException {
         return switch (await(Proposals.propose(group, command), deadline)) {
             case Outcome.Applied applied -> applied;
@@ -116,15 +117,14 @@ public final class Blocking {
     }
 
     /// Waits until this node has applied all that its group has acknowledged so far.
-    public static void catchUp(GroupHandle group, Deadline deadline) throws InterruptedException {
+    public static void catchUp(GroupReplica group, Deadline deadline) throws InterruptedException {
         CompletableFuture<Boolean> current = new CompletableFuture<>();
-        group.readIndex()
-                .await(
-                        System.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS),
-                        () -> current.complete(true),
-                        failure ->
-                                current.completeExceptionally(
-                                        ErrorMapper.status(failure).asRuntimeException()));
+        group.catchUp(
+                System.nanoTime() + deadline.timeRemaining(TimeUnit.NANOSECONDS),
+                () -> current.complete(true),
+                failure ->
+                        current.completeExceptionally(
+                                ErrorMapper.status(failure).asRuntimeException()));
         var _ = await(current, deadline);
     }
 

@@ -13,10 +13,10 @@ import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.statemachine.txn.Refusal;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// stream of requests can be repeated only until an attempt asks for one of them. After that, the
 /// client gets UNAVAILABLE, and resumes its watches and keepalives by itself.
 ///
-/// The call belongs to its connection's event loop. An attempt may respond from any thread.
+/// The call belongs to its connection's event loop, which is also its clock. An attempt may respond from
+/// any thread.
 final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
 
     private static final long PAUSE_MS_MIN = 2;
@@ -36,11 +37,11 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     /// timeout again, so that it outlasts any number of moves.
     private static final long SERVED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final TenantRouter router;
+    private final Router router;
     private final ServerCall<Q, A> call;
     private final Metadata headers;
     private final Context context;
-    private final ScheduledExecutorService loop;
+    private final EventExecutor loop;
     private final boolean singleRequest;
 
     /// The transport offers this only while the call starts.
@@ -60,7 +61,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     private long pauseMs;
     private long firstRefusalNanos;
 
-    private RoutedCall(TenantRouter router, ServerCall<Q, A> call, Metadata headers) {
+    private RoutedCall(Router router, ServerCall<Q, A> call, Metadata headers) {
         this.router = router;
         this.call = call;
         this.headers = headers;
@@ -73,8 +74,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         this.control = StreamControl.of(call).orElse(null);
     }
 
-    static <Q, A> RoutedCall<Q, A> start(
-            TenantRouter router, ServerCall<Q, A> call, Metadata headers) {
+    static <Q, A> RoutedCall<Q, A> start(Router router, ServerCall<Q, A> call, Metadata headers) {
         if (TenantFence.isLasting(call.getMethodDescriptor())) {
             SessionLease.choose(headers);
         }
@@ -105,7 +105,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
         if (pauseMs == 0) {
             router.countDelayed();
         }
-        long now = System.nanoTime();
+        long now = loop.ticker().nanoTime();
         boolean hasWaited =
                 TenantFence.isLasting(call.getMethodDescriptor())
                         && now - beganNanos >= SERVED_NANOS;
@@ -213,7 +213,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     private final class Attempt extends SimpleForwardingServerCall<Q, A> {
         private final Tenant tenant;
         private final Attributes attributes;
-        private final long beganNanos = System.nanoTime();
+        private final long beganNanos = loop.ticker().nanoTime();
         private volatile boolean repeatable = true;
         private volatile boolean closed;
 

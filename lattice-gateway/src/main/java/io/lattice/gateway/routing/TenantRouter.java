@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// other outcome is never repeated. See [RoutedCall].
 ///
 /// Thread-safe.
-public final class TenantRouter {
+public final class TenantRouter implements Router {
     private static final Status STOPPED = ErrorMapper.status(ProposalFailure.STOPPED);
 
     private final LiveTenants tenants;
@@ -123,9 +123,9 @@ public final class TenantRouter {
                         : (call, headers) -> ResumableStream.start(this, call, headers));
     }
 
-    /// Starts one attempt of a call, in the context of its tenant.
+    @Override
     @SuppressWarnings("unchecked") // A method's name says its types, whichever group serves it.
-    <Q, A> ServerCall.Listener<Q> start(
+    public <Q, A> ServerCall.Listener<Q> start(
             Tenant tenant, ServerCall<Q, A> call, Metadata headers, Executor loop) {
         if (!decidable.test(Admitted.current())) {
             call.close(TenantFence.FENCED, new Metadata());
@@ -170,9 +170,8 @@ public final class TenantRouter {
                         : relay.startCall(call, headers);
     }
 
-    /// Learns from the fence's refusal where the tenant has gone. Returns whether that is news to the
-    /// call.
-    boolean follow(Tenant refused, Metadata trailers) {
+    @Override
+    public boolean follow(Tenant refused, Metadata trailers) {
         String group = trailers.get(TenantFence.MOVED_TO);
         String epoch = trailers.get(TenantFence.MOVED_AT);
         if (group != null && epoch != null) {
@@ -182,11 +181,8 @@ public final class TenantRouter {
         return now != null && !now.route().equals(refused.route());
     }
 
-    /// Returns the tenant by which the call on this thread is to be routed again.
-    ///
-    /// @throws StatusRuntimeException if the client may no longer use the tenant, or has named a
-    ///     routing epoch that is over
-    Tenant readmit(Metadata headers) {
+    @Override
+    public Tenant readmit(Metadata headers) {
         Tenant before = Tenant.current();
         Tenant now = Objects.requireNonNullElse(tenants.get().named(before.name()), before);
         Status denied = Admitted.current().refusal(tenants.get());
@@ -200,12 +196,13 @@ public final class TenantRouter {
         return now;
     }
 
-    /// Counts a call that is refused for the first time.
-    void countDelayed() {
+    @Override
+    public void countDelayed() {
         counts.delayed().increment();
     }
 
-    long timeoutNanos() {
+    @Override
+    public long timeoutNanos() {
         return timeoutNanos;
     }
 }

@@ -4,7 +4,7 @@ import io.lattice.gateway.admission.Route;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.store.BackupMark;
-import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
@@ -23,29 +23,28 @@ public final class Proposals {
 
     /// Proposes a command. The future fails with a `StatusRuntimeException` if the outcome is not
     /// known. It may complete on the apply thread, so dependent actions must not block.
-    public static CompletableFuture<Outcome> propose(GroupHandle group, Command command) {
+    public static CompletableFuture<Outcome> propose(GroupReplica group, Command command) {
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        group.proposer()
-                .propose(
-                        command,
-                        new Proposer.Completion() {
-                            @Override
-                            public void done(Outcome found) {
-                                outcome.complete(found);
-                            }
+        group.propose(
+                command,
+                new Proposer.Completion() {
+                    @Override
+                    public void done(Outcome found) {
+                        outcome.complete(found);
+                    }
 
-                            @Override
-                            public void failed(ProposalFailure failure) {
-                                outcome.completeExceptionally(
-                                        ErrorMapper.status(failure).asRuntimeException());
-                            }
-                        });
+                    @Override
+                    public void failed(ProposalFailure failure) {
+                        outcome.completeExceptionally(
+                                ErrorMapper.status(failure).asRuntimeException());
+                    }
+                });
         return outcome;
     }
 
     /// Proposes a command that changes nothing. Once it is applied, this node has caught up with the
     /// group, and its store has a new read view.
-    public static CompletableFuture<Outcome> proposeNoOp(GroupHandle group, Route route) {
+    public static CompletableFuture<Outcome> proposeNoOp(GroupReplica group, Route route) {
         return propose(group, route.command().setAlarm(AlarmRequest.getDefaultInstance()).build());
     }
 
@@ -56,14 +55,14 @@ public final class Proposals {
     /// @param change returns the changed mark, or null if the change no longer applies; the future
     ///     then fails with a [RefusalException]. It must not block
     public static CompletableFuture<BackupMark> changeMark(
-            GroupHandle group,
+            GroupReplica group,
             Route route,
             Function<BackupMark.Builder, BackupMark.@Nullable Builder> change) {
         return changeMark(group, route, change, MARK_ATTEMPTS_MAX);
     }
 
     private static CompletableFuture<BackupMark> changeMark(
-            GroupHandle group,
+            GroupReplica group,
             Route route,
             Function<BackupMark.Builder, BackupMark.@Nullable Builder> change,
             int attemptsLeft) {

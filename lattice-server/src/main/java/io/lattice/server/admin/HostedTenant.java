@@ -6,7 +6,7 @@ import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.BackupMarkOrBuilder;
-import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A tenant together with this node's member of the Raft group that holds it.
-public record HostedTenant(Tenant tenant, GroupHandle group) {
+public record HostedTenant(Tenant tenant, GroupReplica group) {
 
     /// Returns the latest state that this node knows for the tenant.
     public Keyspace state() {

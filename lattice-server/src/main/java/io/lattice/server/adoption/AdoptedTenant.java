@@ -8,7 +8,7 @@ import io.lattice.proto.command.Command;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.Residence;
 import io.lattice.proto.store.SwitchAttempt;
-import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
@@ -17,12 +17,12 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /// One attempt to follow an etcd, as the leader of one term works on it. Thread-safe.
-record AdoptedTenant(String name, GroupHandle group, Route route, long id, long term) {
+record AdoptedTenant(String name, GroupReplica group, Route route, long id, long term) {
 
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(30);
 
-    static AdoptedTenant of(Tenant tenant, GroupHandle group, long id) {
-        return new AdoptedTenant(tenant.name(), group, tenant.route(), id, group.view().term());
+    static AdoptedTenant of(Tenant tenant, GroupReplica group, long id) {
+        return new AdoptedTenant(tenant.name(), group, tenant.route(), id, group.term());
     }
 
     int keyspace() {

@@ -8,6 +8,7 @@ import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.Users;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.backup.SnapshotExport;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
@@ -144,7 +145,7 @@ final class FollowSession {
                 }
                 append(feed);
             }
-            new Switchover(tenant, member)
+            new Switchover(tenant, member, NodeClock.SYSTEM)
                     .run((revision, deadline) -> complete(feed, revision, deadline));
         } finally {
             helpers.forEach(Thread::interrupt);

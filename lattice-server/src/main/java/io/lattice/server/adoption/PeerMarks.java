@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// Asks the other voters of a group to use their proven connections. It stays with a node until that fails. Thread-safe.
-final class PeerMarks {
+final class PeerMarks implements ProvenConnections.OtherNodes {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final AdoptionResources resources;
@@ -26,8 +26,8 @@ final class PeerMarks {
         this.adoption = adoption;
     }
 
-    /// Has another node run [ProvenConnections#mark], and returns empty if none can.
-    Optional<SourceMark> mark(long lineage) throws InterruptedException {
+    @Override
+    public Optional<SourceMark> mark(long lineage) throws InterruptedException {
         MarkSourceRequest request =
                 MarkSourceRequest.newBuilder().setAdoption(adoption).setLineage(lineage).build();
         for (Manifest.Replica node : others(preferred)) {

@@ -29,12 +29,18 @@ final class ProvenConnections {
     private static final int ROUNDS = 3;
     private static final Duration MARK_TIMEOUT = Duration.ofSeconds(2);
 
-    private final PeerMarks others;
+    private final OtherNodes others;
 
     /// The lineage for which each connection was proven.
     private final Map<SourceConnection, Long> lineages = new ConcurrentHashMap<>();
 
-    ProvenConnections(PeerMarks others) {
+    /// The proven connections of the group's other nodes.
+    interface OtherNodes {
+        /// Has another node run [ProvenConnections#mark], and returns empty if none can.
+        Optional<SourceMark> mark(long lineage) throws InterruptedException;
+    }
+
+    ProvenConnections(OtherNodes others) {
         this.others = others;
     }
 

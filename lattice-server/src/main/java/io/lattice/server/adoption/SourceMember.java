@@ -103,17 +103,25 @@ final class SourceMember implements AutoCloseable {
             @Nullable SslContext tls,
             @Nullable AuthenticateRequest login,
             String label) {
-        Metadata headers = new Metadata();
-        headers.put(CLIENT, label);
+        this(endpoint, connect(endpoint, tls, label), login);
+    }
+
+    /// Takes a channel, through which all calls go.
+    SourceMember(URI endpoint, ManagedChannel connection, @Nullable AuthenticateRequest login) {
         this.endpoint = endpoint;
         this.login = login;
-        this.connection =
-                Channels.builder(endpoint, tls)
-                        .maxInboundMessageSize(RESPONSE_BYTES_MAX)
-                        .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
-                        .build();
+        this.connection = connection;
         this.channel = connection;
         this.stranger = withToken("none");
+    }
+
+    private static ManagedChannel connect(URI endpoint, @Nullable SslContext tls, String label) {
+        Metadata headers = new Metadata();
+        headers.put(CLIENT, label);
+        return Channels.builder(endpoint, tls)
+                .maxInboundMessageSize(RESPONSE_BYTES_MAX)
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+                .build();
     }
 
     private Channel withToken(String token) {

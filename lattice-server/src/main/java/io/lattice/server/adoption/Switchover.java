@@ -3,11 +3,10 @@ package io.lattice.server.adoption;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
-import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.server.time.NodeClock;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -26,6 +25,7 @@ final class Switchover {
 
     private final AdoptedTenant tenant;
     private final SourceMember member;
+    private final NodeClock clock;
     private final SwitchAttempt attempt;
 
     /// Brings the copy to the state of the fenced etcd.
@@ -34,17 +34,18 @@ final class Switchover {
         void complete(long revision, Deadline deadline) throws IOException, InterruptedException;
     }
 
-    Switchover(AdoptedTenant tenant, SourceMember member) {
+    Switchover(AdoptedTenant tenant, SourceMember member, NodeClock clock) {
         this.tenant = tenant;
         this.member = member;
+        this.clock = clock;
         this.attempt = tenant.adoption().getAttempt();
     }
 
     /// Switches, or throws. After a failure, the caller must abort the attempt and lift the aborted fences.
     void run(Copy copy) throws IOException, InterruptedException {
         LOG.info("tenant {} switches: holding its writes", tenant.name());
-        long began = System.nanoTime();
-        Deadline deadline = Blocking.deadline(HOLD_MAX);
+        long began = clock.nanoTime();
+        Deadline deadline = clock.deadline(HOLD_MAX);
         tenant.advance(attempt.toBuilder(), SwitchAttempt.Stage.HOLDING);
 
         long revision;
@@ -57,13 +58,13 @@ final class Switchover {
 
         LOG.info("tenant {} switches: opening the copy", tenant.name());
         tenant.advance(
-                attempt.toBuilder().setRevision(revision).setSecond(Instant.now().getEpochSecond()),
+                attempt.toBuilder().setRevision(revision).setSecond(clock.epochSecond()),
                 SwitchAttempt.Stage.DONE);
         LOG.info(
                 "tenant {} has switched at revision {}, after holding its writes for {} ms",
                 tenant.name(),
                 revision,
-                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+                TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - began));
     }
 
     private long fenceAndComplete(Copy copy, Deadline deadline)

@@ -249,7 +249,7 @@ public final class CatalogManifest implements ManifestSource {
 
     /// Forgets the rival copies of nodes that have stopped.
     synchronized void expireRivals() {
-        if (rivals.expire()) {
+        if (rivals.expire(System.nanoTime())) {
             publishAgain();
         }
     }

@@ -3,7 +3,7 @@ package io.lattice.server.catalog;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.Life;
 import io.lattice.proto.peer.NodeState;
@@ -45,7 +45,7 @@ public final class LifeKeeper implements AutoCloseable {
     private final CheckedFile<Life> file;
     private final ClusterLife life;
     private final ManifestSource manifests;
-    private final GroupClient groups;
+    private final GroupCalls groups;
     private final Thread thread = Thread.ofVirtual().name("lattice-life").unstarted(this::poll);
 
     /// The life that each of this node's logs would stand for, by group.
@@ -65,7 +65,7 @@ public final class LifeKeeper implements AutoCloseable {
             Path dataDirectory,
             ClusterLife life,
             ManifestSource manifests,
-            GroupClient groups)
+            GroupCalls groups)
             throws IOException {
         this.nodeId = nodeId;
         this.file = new CheckedFile<>(dataDirectory.resolve(FILE), Life.parser());
@@ -194,18 +194,26 @@ public final class LifeKeeper implements AutoCloseable {
 
     private void poll() {
         try {
-            // A cluster's own catalog names its life, so only the seal needs a poll there.
-            boolean placed = !(manifests instanceof CatalogManifest);
-            while (placed || !life.current().getSealed()) {
-                if (placed) {
-                    followFirstGroup();
-                }
-                sealIfUpgraded();
+            while (isPlaced() || !life.current().getSealed()) {
+                round();
                 Thread.sleep(life.id().isEmpty() ? UNKNOWN_PAUSE : POLL_PAUSE);
             }
         } catch (InterruptedException e) {
             LOG.debug("the node stops", e);
         }
+    }
+
+    /// A cluster's own catalog names its life, so only the seal needs a poll there.
+    private boolean isPlaced() {
+        return !(manifests instanceof CatalogManifest);
+    }
+
+    /// Makes one round of the poll.
+    void round() throws InterruptedException {
+        if (isPlaced()) {
+            followFirstGroup();
+        }
+        sealIfUpgraded();
     }
 
     private void followFirstGroup() throws InterruptedException {

@@ -86,7 +86,7 @@ public final class OwnCatalog implements FollowedCatalog {
         this.firstGroup = firstGroup;
     }
 
-    CatalogManifest manifest() {
+    public CatalogManifest manifest() {
         return manifest;
     }
 

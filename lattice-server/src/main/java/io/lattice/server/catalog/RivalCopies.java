@@ -91,8 +91,7 @@ final class RivalCopies {
     }
 
     /// Forgets the copies of nodes that have stopped, and returns whether there were any.
-    boolean expire() {
-        return byNode.values()
-                .removeIf(rival -> System.nanoTime() - rival.heardNanos > LIFETIME.toNanos());
+    boolean expire(long nowNanos) {
+        return byNode.values().removeIf(rival -> nowNanos - rival.heardNanos > LIFETIME.toNanos());
     }
 }

@@ -4,7 +4,7 @@ import io.grpc.CallOptions;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.groups.GroupClient;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.ComparedLogs;
 import io.lattice.proto.peer.DescribeGroupRequest;
@@ -49,8 +49,8 @@ public final class StaleCopies implements AutoCloseable {
 
     private final CheckedFile<ComparedLogs> file;
     private final CatalogManifest manifests;
-    private final OwnCatalog catalog;
-    private final GroupClient groups;
+    private final Blocking.Work<Boolean> readsCatalog;
+    private final GroupCalls groups;
     private final Semaphore opened = new Semaphore(0);
     private final Thread thread =
             Thread.ofVirtual().name("lattice-stale-copies").unstarted(this::run);
@@ -78,12 +78,17 @@ public final class StaleCopies implements AutoCloseable {
 
     /// Reads which logs are compared.
     ///
+    /// @param readsCatalog reads the catalog again, and returns whether that has succeeded
     /// @throws IOException if the file is damaged
-    public StaleCopies(Path dataDirectory, OwnCatalog catalog, GroupClient groups)
+    public StaleCopies(
+            Path dataDirectory,
+            CatalogManifest manifests,
+            Blocking.Work<Boolean> readsCatalog,
+            GroupCalls groups)
             throws IOException {
         this.file = new CheckedFile<>(dataDirectory.resolve("COMPARED"), ComparedLogs.parser());
-        this.manifests = catalog.manifest();
-        this.catalog = catalog;
+        this.manifests = manifests;
+        this.readsCatalog = readsCatalog;
         this.groups = groups;
         compared.putAll(
                 Objects.requireNonNullElse(file.read(), ComparedLogs.getDefaultInstance())
@@ -147,7 +152,8 @@ public final class StaleCopies implements AutoCloseable {
         }
     }
 
-    private void round() throws InterruptedException {
+    /// Makes one round of the poll. Only one thread at a time may call this.
+    void round() throws InterruptedException {
         Manifest manifest = manifests.current();
         Set<String> all = manifest.groups().keySet();
         for (Map.Entry<String, Long> log : Map.copyOf(uncompared).entrySet()) {
@@ -193,7 +199,7 @@ public final class StaleCopies implements AutoCloseable {
         }
         return (!group.equals(FIRST)
                         && hasComparedMember(FIRST)
-                        && catalog.tryRead()
+                        && readsCatalog.run()
                         && manifests.current().tenants().values().stream()
                                 .noneMatch(tenant ->
                                         tenant.group().equals(group)

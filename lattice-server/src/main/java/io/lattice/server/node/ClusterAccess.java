@@ -146,7 +146,9 @@ final class ClusterAccess implements AutoCloseable {
                         new AccessEdits(tenants, nodes, defaultTenant),
                         seenNames);
         this.staleCopies =
-                followed instanceof OwnCatalog own ? new StaleCopies(dataDir, own, client) : null;
+                followed instanceof OwnCatalog own
+                        ? new StaleCopies(dataDir, own.manifest(), own::tryRead, client)
+                        : null;
         this.spareRestores =
                 new SpareRestores(cluster.nodeId(), dataDir, manifests.source(), client);
         this.parts = createAdminParts(erasures);

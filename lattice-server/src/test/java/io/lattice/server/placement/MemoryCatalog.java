@@ -8,6 +8,7 @@ import io.lattice.cp.policy.CompactionPolicy;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
 import io.lattice.server.catalog.SeenNames;
+import io.lattice.server.simulation.LossyNetwork;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;

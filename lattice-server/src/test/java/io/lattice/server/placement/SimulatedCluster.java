@@ -28,6 +28,7 @@ import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.catalog.SeenNames;
+import io.lattice.server.simulation.LossyNetwork;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.move.Mover;
 import io.lattice.statemachine.txn.Outcome;

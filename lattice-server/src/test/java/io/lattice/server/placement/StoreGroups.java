@@ -20,6 +20,7 @@ import io.lattice.proto.peer.StepReply;
 import io.lattice.proto.peer.StepRequest;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.ClusterLife;
+import io.lattice.server.simulation.LossyNetwork;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.keyspace.FeatureLevel;

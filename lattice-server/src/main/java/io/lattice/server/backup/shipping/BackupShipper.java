@@ -8,6 +8,7 @@ import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.placement.ErasureRecorder;
+import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,8 +37,6 @@ public final class BackupShipper implements AutoCloseable {
     /// How many tenants write a segment at a time. The others wait, and the oldest backup goes first.
     static final int PARALLEL_MAX = 64;
 
-    private static final int LARGE_SEGMENTS_MAX = 4;
-    private static final int UPKEEPS_MAX = 4;
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
 
     private final Shipping shipping;
@@ -64,16 +63,14 @@ public final class BackupShipper implements AutoCloseable {
                                 location.open(config.s3(), System.getenv()),
                                 config.keyring(),
                                 false));
-        GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io", LARGE_SEGMENTS_MAX);
         this.shipping =
-                new Shipping(
+                Shipping.of(
+                        location,
+                        destination,
                         schedule,
-                        new Continuity(location.toString()),
-                        new Ownership(
-                                life::id, () -> tenants.get(), schedule, calls.store(() -> {})),
-                        calls,
-                        new BaseWriter(destination),
-                        new Workers("lattice-backup-upkeep", UPKEEPS_MAX));
+                        life::id,
+                        () -> tenants.get(),
+                        NodeClock.SYSTEM);
     }
 
     /// Returns what records the erasure of a tenant in this backup.
@@ -112,7 +109,7 @@ public final class BackupShipper implements AutoCloseable {
     private List<HostedTenant> led() {
         return tenants.get().stream()
                 .filter(tenant ->
-                        tenant.group().view().isReadyLeader()
+                        tenant.group().isReadyLeader()
                                 && tenant.group().has(FeatureLevel.BACKUPS)
                                 && (tenant.state().isServing() || tenant.state().isFollowing()))
                 .toList();
@@ -142,7 +139,7 @@ public final class BackupShipper implements AutoCloseable {
         List<Due> due = new ArrayList<>();
         for (HostedTenant tenant : led()) {
             String name = tenant.tenant().name();
-            long term = tenant.group().view().term();
+            long term = tenant.group().term();
             names.add(name);
             if (!segments.isBusy(name)) {
                 TenantShipper shipper =
@@ -213,8 +210,6 @@ public final class BackupShipper implements AutoCloseable {
         closed = true;
         threads.forEach(Thread::interrupt);
         segments.close();
-        shipping.upkeep().close();
-        shipping.bases().close();
-        shipping.calls().close();
+        shipping.close();
     }
 }

@@ -7,6 +7,7 @@ import io.lattice.server.backup.format.Bases;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,11 +33,13 @@ final class BaseWriter implements AutoCloseable {
 
     private final Workers workers = new Workers("lattice-backup-base", PARALLEL_MAX);
     private final GuardedCalls calls;
+    private final NodeClock clock;
 
     /// When each tenant whose last base failed may have another attempt.
     private final Map<String, Long> retryNanos = new ConcurrentHashMap<>();
 
-    BaseWriter(Destination destination) {
+    BaseWriter(Destination destination, NodeClock clock) {
+        this.clock = clock;
         this.calls = new GuardedCalls(destination, "lattice-backup-base-io", 1);
     }
 
@@ -44,7 +47,7 @@ final class BaseWriter implements AutoCloseable {
     boolean isFreeFor(HostedTenant tenant) {
         Long retry = retryNanos.get(tenant.tenant().name());
         return workers.hasPlaceFor(tenant.tenant().name())
-                && (retry == null || System.nanoTime() - retry >= 0);
+                && (retry == null || clock.nanoTime() - retry >= 0);
     }
 
     /// Takes the place for a base if it is free. The caller must then start the base or release it.
@@ -69,14 +72,14 @@ final class BaseWriter implements AutoCloseable {
             throws InterruptedException {
         HostedTenant tenant = view.tenant();
         String name = tenant.tenant().name();
-        long began = System.nanoTime();
+        long began = clock.nanoTime();
         try {
             record(tenant, segment, write(view, segment, life));
             retryNanos.remove(name);
         } catch (CancellationException e) {
             throw e;
         } catch (IOException | RuntimeException e) {
-            long now = System.nanoTime();
+            long now = clock.nanoTime();
             retryNanos.put(name, now + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (now - began)));
             String text = Marks.describe(e);
             LOG.warn("a base of tenant {} was not written, and is tried again: {}", name, text);

@@ -57,7 +57,7 @@ final class LastSegments {
         }
 
         boolean hasFailed() {
-            return tenant.group().view().leader() == null
+            return !tenant.group().knowsLeader()
                     || counted.isCompletedExceptionally()
                     || (counted.state() == Future.State.SUCCESS
                             && tenant.state().backup().getFailedRequests()
@@ -117,7 +117,7 @@ final class LastSegments {
             waiting.removeIf(tenant ->
                     HostedTenant.isRestorable(tenant.state().backup())
                             || !HostedTenant.problem(tenant.state().backup()).isEmpty());
-            if (waiting.stream().anyMatch(tenant -> tenant.group().view().leader() != null)) {
+            if (waiting.stream().anyMatch(tenant -> tenant.group().knowsLeader())) {
                 ledNanos = System.nanoTime();
             }
         }
@@ -152,7 +152,9 @@ final class LastSegments {
             if (Schedule.hasChanged(state) && !Upkeep.isAhead(later, view)) {
                 var _ =
                         view.writeSegment(
-                                store, SegmentNames.unrecorded(state), shipping.ownership().life());
+                                store,
+                                SegmentNames.unrecorded(state, shipping.clock()),
+                                shipping.ownership().life());
                 LOG.info(
                         "wrote a last segment of tenant {} at revision {}",
                         tenant.tenant().name(),

@@ -9,6 +9,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.time.Durations;
+import io.lattice.server.time.NodeClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -48,6 +49,7 @@ final class Ownership {
     private final Supplier<List<HostedTenant>> tenants;
     private final Schedule schedule;
     private final ObjectStore store;
+    private final NodeClock clock;
     private volatile long claimNanosMax = Long.MAX_VALUE;
 
     /// Whether each timeline of a life from which the owner has got the location back has changes.
@@ -60,7 +62,7 @@ final class Ownership {
     private String life = "";
 
     /// When the listing of the owners began.
-    private long listedNanos = System.nanoTime() - TimeUnit.HOURS.toNanos(1);
+    private long listedNanos;
 
     /// Why the last listing has not made this life the owner, or null if that is yet to be found out.
     private @Nullable IOException obstacle;
@@ -78,11 +80,14 @@ final class Ownership {
             Supplier<String> lives,
             Supplier<List<HostedTenant>> tenants,
             Schedule schedule,
-            ObjectStore store) {
+            ObjectStore store,
+            NodeClock clock) {
         this.lives = lives;
         this.tenants = tenants;
         this.schedule = schedule;
         this.store = store;
+        this.clock = clock;
+        this.listedNanos = clock.nanoTime() - TimeUnit.HOURS.toNanos(1);
     }
 
     String life() {
@@ -128,7 +133,7 @@ final class Ownership {
 
     /// Looks for claims, and denies them if this life is the owner.
     void poll() throws InterruptedException {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         lock.lockInterruptibly();
         try {
             listSince(now, now);
@@ -160,7 +165,7 @@ final class Ownership {
     /// @param askedNanos when a backup of the tenant was last requested; no older result is used
     /// @throws NotOwnerException if the location is another cluster's, or that is still open
     void require(BackupMark mark, long askedNanos) throws IOException, InterruptedException {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         lock.lockInterruptibly();
         try {
             boolean waiting = claim != null && !owners.isDenied(claim);
@@ -215,14 +220,14 @@ final class Ownership {
                 list();
             } catch (IOException e) {
                 listingFailure = e;
-                failedNanos = System.nanoTime();
+                failedNanos = clock.nanoTime();
                 throw e;
             }
         }
     }
 
     private void list() throws IOException {
-        long began = System.nanoTime();
+        long began = clock.nanoTime();
         owners = Owners.list(store);
         listedNanos = began;
         if (!owners.cameBy(Owners.Way.RETURNED)) {
@@ -343,7 +348,7 @@ final class Ownership {
     private void writeClaim(BackupMark mark, boolean back) throws IOException {
         var _ = requireKey(mark);
         claim = owners.writeClaim(store, life, back);
-        claimedNanos = System.nanoTime();
+        claimedNanos = clock.nanoTime();
     }
 
     private long claimNanos() {

@@ -5,15 +5,15 @@ import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.time.NodeClock;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Deletes the expired objects of the timelines that this node writes. Its work grows with what has
 /// expired, and not with the retention.
-record Pruning(ObjectStore store, Duration retention) {
+record Pruning(ObjectStore store, Duration retention, NodeClock clock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Pruning.class);
 
@@ -27,13 +27,13 @@ record Pruning(ObjectStore store, Duration retention) {
         if (!failure.equals(tenant.state().backup().getPruneFailure())) {
             var _ = Marks.change(tenant, mark -> mark.setPruneFailure(failure));
         }
-        store.discardUploads(timeline.toString(), Instant.now().minus(UPLOAD_AGE_MAX));
+        store.discardUploads(timeline.toString(), clock.instant().minus(UPLOAD_AGE_MAX));
     }
 
     /// Deletes from one base to the next, oldest first. Returns the failure, or an empty string.
     private String deleteExpired(Timeline bases) {
         TimelineId id = bases.id();
-        long kept = bases.firstKept(Instant.now().minus(retention).getEpochSecond());
+        long kept = bases.firstKept(clock.instant().minus(retention).getEpochSecond());
         try {
             for (ObjectName.Base base : bases.bases()) {
                 if (base.sequence() <= kept) {

@@ -3,9 +3,9 @@ package io.lattice.server.backup.shipping;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.TimeMarks;
-import java.time.Instant;
 import java.util.concurrent.ThreadLocalRandom;
 
 /// Names a tenant's next segment. A leader records each attempt in the mark before the upload. A later
@@ -18,24 +18,25 @@ final class SegmentNames {
     private SegmentNames() {}
 
     /// Returns a second before which all changes so far were made.
-    static long nextSecond(Keyspace state) {
-        return Math.max(Instant.now().getEpochSecond(), state.markedSecond()) + 1;
+    static long nextSecond(Keyspace state, NodeClock clock) {
+        return Math.max(clock.epochSecond(), state.markedSecond()) + 1;
     }
 
     /// Adds an attempt to a mark.
-    static BackupMark.Builder withAttempt(BackupMark.Builder mark, Keyspace state) {
+    static BackupMark.Builder withAttempt(
+            BackupMark.Builder mark, Keyspace state, NodeClock clock) {
         BackupMark.Attempts.Builder attempts = mark.getAttemptsBuilder();
         if (attempts.getCount() == 0) {
             attempts.setFirst(ThreadLocalRandom.current().nextInt(FIRST_RANDOM_MAX));
         }
         attempts.setCount(attempts.getCount() + 1)
-                .setSecond(secondAfter(attempts.getSecond(), state));
+                .setSecond(secondAfter(attempts.getSecond(), state, clock));
         return mark;
     }
 
     /// An attempt whose clock had jumped far ahead must not date the following ones.
-    private static long secondAfter(long attempted, Keyspace state) {
-        long next = nextSecond(state);
+    private static long secondAfter(long attempted, Keyspace state, NodeClock clock) {
+        long next = nextSecond(state, clock);
         return TimeMarks.isFuture(attempted, next) ? next : Math.max(attempted, next);
     }
 
@@ -45,10 +46,10 @@ final class SegmentNames {
     }
 
     /// Returns the name for a node that stops.
-    static ObjectName.Segment unrecorded(Keyspace state) {
+    static ObjectName.Segment unrecorded(Keyspace state, NodeClock clock) {
         return name(
                 state,
-                secondAfter(state.backup().getAttempts().getSecond(), state),
+                secondAfter(state.backup().getAttempts().getSecond(), state, clock),
                 ThreadLocalRandom.current()
                         .nextInt(ObjectName.Segment.UNRECORDED_MIN, Integer.MAX_VALUE));
     }

@@ -1,6 +1,11 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.server.admin.HostedTenant;
+import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.time.NodeClock;
+import java.util.List;
+import java.util.function.Supplier;
 
 /// What the shippers of all tenants on a node share.
 ///
@@ -12,10 +17,43 @@ record Shipping(
         Ownership ownership,
         GuardedCalls calls,
         BaseWriter bases,
-        Workers upkeep) {
+        Workers upkeep,
+        NodeClock clock)
+        implements AutoCloseable {
+    private static final int LARGE_SEGMENTS_MAX = 4;
+    private static final int UPKEEPS_MAX = 4;
+
+    /// Creates the parts for one node.
+    ///
+    /// @param lives returns the node's life, which may change, and is empty while it is unknown
+    static Shipping of(
+            Location location,
+            Destination destination,
+            Schedule schedule,
+            Supplier<String> lives,
+            Supplier<List<HostedTenant>> tenants,
+            NodeClock clock) {
+        GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io", LARGE_SEGMENTS_MAX);
+        return new Shipping(
+                schedule,
+                new Continuity(location.toString()),
+                new Ownership(lives, tenants, schedule, calls.store(() -> {}), clock),
+                calls,
+                new BaseWriter(destination, clock),
+                new Workers("lattice-backup-upkeep", UPKEEPS_MAX),
+                clock);
+    }
 
     /// Returns the location, for a caller that holds no view.
     ObjectStore store() {
         return calls.store(() -> {});
+    }
+
+    /// Abandons the work in flight.
+    @Override
+    public void close() {
+        upkeep.close();
+        bases.close();
+        calls.close();
     }
 }

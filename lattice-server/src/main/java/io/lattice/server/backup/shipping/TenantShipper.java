@@ -10,12 +10,12 @@ import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
@@ -42,13 +42,14 @@ final class TenantShipper {
     private final Shipping shipping;
     private final Schedule schedule;
     private final BaseWriter bases;
+    private final NodeClock clock;
 
-    private long segmentNanos = System.nanoTime();
-    private long retryNanos = segmentNanos;
-    private long upkeepNanos = segmentNanos;
+    private long segmentNanos;
+    private long retryNanos;
+    private long upkeepNanos;
 
     /// When this leader first saw the newest request, or else when it began.
-    private long askedNanos = segmentNanos;
+    private long askedNanos;
 
     private long attemptedRequests = -1;
 
@@ -82,6 +83,11 @@ final class TenantShipper {
         this.shipping = shipping;
         this.schedule = shipping.schedule();
         this.bases = shipping.bases();
+        this.clock = shipping.clock();
+        this.segmentNanos = clock.nanoTime();
+        this.retryNanos = segmentNanos;
+        this.upkeepNanos = segmentNanos;
+        this.askedNanos = segmentNanos;
     }
 
     /// Returns whether this shipper is the one for a term and for the node's present life.
@@ -101,7 +107,7 @@ final class TenantShipper {
         if (isNewlyRequested(mark)) {
             return true;
         }
-        if (System.nanoTime() - retryNanos < 0) {
+        if (clock.nanoTime() - retryNanos < 0) {
             return false;
         }
         if (isBlank(state) && !isRequested(mark)) {
@@ -134,29 +140,29 @@ final class TenantShipper {
         return isRequested(state.backup())
                 || !state.backup().getSegmentFailure().isEmpty()
                 || (Schedule.hasChanged(state)
-                        && (isCatalog(tenant) || System.nanoTime() - segmentNanos >= 0));
+                        && (isCatalog(tenant) || clock.nanoTime() - segmentNanos >= 0));
     }
 
     private boolean isBaseDue(Keyspace state) {
-        return schedule.isBaseDue(state.backup(), SegmentNames.nextSecond(state));
+        return schedule.isBaseDue(state.backup(), SegmentNames.nextSecond(state, clock));
     }
 
     /// Does what is due, and records a failure in the mark.
     void poll(HostedTenant tenant) throws InterruptedException {
         BackupMark mark = tenant.state().backup();
         if (isNewlyRequested(mark)) {
-            askedNanos = System.nanoTime();
+            askedNanos = clock.nanoTime();
         }
         attemptedRequests = mark.getRequests();
         try {
             work(tenant, mark);
         } catch (CancellationException | StoreUnavailableException e) {
-            retryNanos = System.nanoTime() + UNDECIDED_NANOS;
+            retryNanos = clock.nanoTime() + UNDECIDED_NANOS;
             throw e;
         } catch (IOException | RuntimeException e) {
             checked = false;
             boolean undecided = e instanceof NotOwnerException refusal && refusal.isUndecided();
-            retryNanos = System.nanoTime() + (undecided ? UNDECIDED_NANOS : schedule.retryNanos());
+            retryNanos = clock.nanoTime() + (undecided ? UNDECIDED_NANOS : schedule.retryNanos());
             if (!undecided) {
                 report(tenant, e);
             }
@@ -173,7 +179,7 @@ final class TenantShipper {
             checked = true;
             return;
         }
-        Upkeep upkeep = new Upkeep(shipping.store(), tenant);
+        Upkeep upkeep = new Upkeep(shipping.store(), tenant, clock);
         shipping.continuity().require(shipping.store(), tenant);
         if (isBlank(tenant.state()) && !mayBeginBlank(tenant, mark)) {
             var _ =
@@ -198,7 +204,7 @@ final class TenantShipper {
             }
             if (!now.getPruneFailure().isEmpty()
                     || !now.getLocation().equals(shipping.continuity().location())) {
-                upkeepNanos = System.nanoTime();
+                upkeepNanos = clock.nanoTime();
             }
         } else {
             if (checked) {
@@ -255,7 +261,7 @@ final class TenantShipper {
     /// because the location may be full. This does not block.
     void startUpkeep(HostedTenant tenant) throws InterruptedException {
         String name = tenant.tenant().name();
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (now - upkeepNanos >= 0
                 && attemptedRequests >= 0
                 && !tenant.state().backup().getTimeline().isEmpty()
@@ -271,11 +277,11 @@ final class TenantShipper {
         try {
             shipping.continuity().require(shipping.store(), tenant);
             shipping.ownership().require(tenant.state().backup(), asked);
-            Upkeep upkeep = new Upkeep(shipping.store(), tenant);
+            Upkeep upkeep = new Upkeep(shipping.store(), tenant, clock);
             upkeep.checkOtherTimelines(shipping.ownership());
             TimelineId timeline = upkeep.check(false);
             if (timeline != null) {
-                new Pruning(shipping.store(), schedule.retention()).run(tenant, timeline);
+                new Pruning(shipping.store(), schedule.retention(), clock).run(tenant, timeline);
             }
         } catch (CancellationException | StoreUnavailableException e) {
             throw e;
@@ -297,7 +303,7 @@ final class TenantShipper {
         if (!due && !reserved) {
             return;
         }
-        segmentNanos = System.nanoTime() + schedule.interval().toNanos();
+        segmentNanos = clock.nanoTime() + schedule.interval().toNanos();
         try (TenantView view = TenantView.of(tenant)) {
             BackupMark after = ship(view);
             if (reserved) {
@@ -382,7 +388,7 @@ final class TenantShipper {
                         tenant,
                         mark ->
                                 from.getHeld() && Marks.haveSameEnd(mark, from)
-                                        ? SegmentNames.withAttempt(mark, state)
+                                        ? SegmentNames.withAttempt(mark, state, clock)
                                         : null);
         ObjectName.Segment name = SegmentNames.recorded(state, announced.getAttempts());
         Segments.Written written =
@@ -415,7 +421,7 @@ final class TenantShipper {
                 .setHash(written.link().hash())
                 .setSecond(name.second())
                 .setLocation(shipping.continuity().location())
-                .setWrittenSecond(Instant.now().getEpochSecond())
+                .setWrittenSecond(clock.epochSecond())
                 .setCompactRevision(state.compactRevision())
                 .setAuthRevision(state.auth().revision())
                 .setAuthEnabled(state.auth().enabled())

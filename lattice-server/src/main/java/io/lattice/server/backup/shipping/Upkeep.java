@@ -8,8 +8,8 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.time.NodeClock;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /// Compares a tenant's stored objects with its backup mark. Otherwise a backup would go on adding
 /// segments to a location that was emptied or changed, and nothing could be restored from it. No check
 /// lists the segments before the newest base.
-record Upkeep(ObjectStore store, HostedTenant tenant) {
+record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
@@ -79,7 +79,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
         // An idle tenant would otherwise depend on one object for ever.
         boolean single =
                 timeline.bases().size() == 1
-                        && Instant.now().minus(Schedule.BASE_AGE_MAX).getEpochSecond()
+                        && clock.instant().minus(Schedule.BASE_AGE_MAX).getEpochSecond()
                                 > before.getBase().getSecond();
         if ((single || !store.keyId().equals(before.getBase().getKeyId()))
                 && before.getRequestedBase() <= before.getBase().getSequence()) {
@@ -123,7 +123,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant) {
                                                 && mark.getBase().equals(before.getBase())
                                         ? mark.setChainStart(mark.getSequence() + 1)
                                                 .setGaps(mark.getGaps() + 1)
-                                                .setGapSecond(Instant.now().getEpochSecond())
+                                                .setGapSecond(clock.epochSecond())
                                         : mark);
     }
 

@@ -1,4 +1,4 @@
-package io.lattice.server.placement;
+package io.lattice.server.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Carries calls, and disturbs one of them. Calls are numbered for each destination, so the threads of a survey do
 /// not change which call that is. Thread-safe; it carries one call at a time.
-final class LossyNetwork {
-    enum Fault {
+public final class LossyNetwork {
+    public enum Fault {
         LOST_REQUEST,
         LOST_RESPONSE,
         /// The response is lost, and the request is sent again.
@@ -25,7 +25,7 @@ final class LossyNetwork {
         KILLED_CALLER
     }
 
-    record Call(String destination, int number, String method) {}
+    public record Call(String destination, int number, String method) {}
 
     private final List<Call> calls = new ArrayList<>();
     private Map<Call, Fault> faults = Map.of();
@@ -33,26 +33,26 @@ final class LossyNetwork {
     private @Nullable Supplier<?> late;
 
     /// Numbers the calls from the beginning again, and plans their faults.
-    synchronized void begin(Map<Call, Fault> planned) {
+    public synchronized void begin(Map<Call, Fault> planned) {
         calls.clear();
         faults = planned;
     }
 
     /// Ends the faults, and returns the calls since [#begin].
-    synchronized List<Call> heal() {
+    public synchronized List<Call> heal() {
         assertThat(calls).as("the same command makes the same calls").containsAll(faults.keySet());
         faults = Map.of();
         killed = false;
         return calls.stream().sorted(Comparator.comparing(Call::destination)).toList();
     }
 
-    synchronized void deliverLate() {
+    public synchronized void deliverLate() {
         if (late != null) {
             var _ = late.get();
         }
     }
 
-    synchronized <T> T carry(String destination, String method, Supplier<T> handler) {
+    public synchronized <T> T carry(String destination, String method, Supplier<T> handler) {
         if (killed) {
             throw silence(destination);
         }
@@ -81,7 +81,9 @@ final class LossyNetwork {
         };
     }
 
-    static StatusRuntimeException silence(String destination) {
-        return ClusterCatalog.refusal(Status.UNAVAILABLE, destination + " does not respond");
+    public static StatusRuntimeException silence(String destination) {
+        return Status.UNAVAILABLE
+                .withDescription(destination + " does not respond")
+                .asRuntimeException();
     }
 }
