@@ -72,7 +72,7 @@
             <id>default-test</id>
             <configuration>
               <!-- They wait for elections, leases and starting nodes. More of them at once take more processor time each. -->
-              <forkCount>3</forkCount>
+              <forkCount>4</forkCount>
             </configuration>
           </execution>
         </executions>

@@ -1,5 +1,6 @@
 package io.lattice.it;
 
+import com.google.common.primitives.Ints;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.ServerFolder;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /// Runs the clusters of one test class: when a test fails, the ends of their logs are printed; after the
 /// class all processes are gone and their stores removed; a cluster that a test method started ends with
 /// that method. The logs stay under `target/it/<class>`.
+///
+/// Lattice's nodes run in the test's JVM, unless the test asks for [OwnProcesses].
 public final class Clusters
         implements BeforeAllCallback,
                 AfterAllCallback,
@@ -30,11 +34,21 @@ public final class Clusters
     private final List<TestCluster> running = new ArrayList<>();
     private @Nullable Path directory;
     private int shared;
+    private IntPredicate embedded = _ -> true;
 
     @Override
     public void beforeAll(ExtensionContext context) {
         directory = ServerFolder.of(context.getRequiredTestClass().getSimpleName());
         TestCluster.deleteTree(directory);
+        embedded = embeddedNodes(context);
+    }
+
+    private static IntPredicate embeddedNodes(ExtensionContext context) {
+        OwnProcesses own =
+                context.getTestMethod()
+                        .map(method -> method.getAnnotation(OwnProcesses.class))
+                        .orElse(context.getRequiredTestClass().getAnnotation(OwnProcesses.class));
+        return node -> own == null || (own.nodes().length > 0 && !Ints.contains(own.nodes(), node));
     }
 
     /// A folder for the test's own files, kept after the run.
@@ -56,14 +70,15 @@ public final class Clusters
 
     /// Starts a cluster and waits until it is ready.
     public TestCluster start(TestCluster.Plan plan) {
-        TestCluster cluster = TestCluster.start(plan);
-        running.add(cluster);
+        TestCluster cluster = prepare(plan);
+        cluster.startAll();
         return cluster;
     }
 
     /// Makes a cluster's nodes without starting any.
     public TestCluster prepare(TestCluster.Plan plan) {
         TestCluster cluster = TestCluster.prepare(plan);
+        cluster.embed(embedded);
         running.add(cluster);
         return cluster;
     }
@@ -100,6 +115,7 @@ public final class Clusters
     @Override
     public void beforeEach(ExtensionContext context) {
         shared = running.size();
+        embedded = embeddedNodes(context);
     }
 
     @Override

@@ -15,26 +15,18 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.rocksdb.util.Environment;
 
 /// Builds a JVM ahead-of-time cache and unpacks the native libraries once for all test nodes that
 /// start from the same jars. Loading and linking classes otherwise takes half the CPU time of each
-/// start. On first use, a three-node training run creates the cache.
+/// start. On first use, [CacheTraining] creates the cache.
 final class ClassCache {
-    /// The timeout for starting uncached nodes, and for their shutdown, during which the JVM writes
-    /// the cache.
-    private static final Duration LIMIT = Duration.ofMinutes(4);
+    private static final Duration LIMIT = Duration.ofMinutes(8);
 
-    private static final int NODES = 3;
-    private static final int REQUESTS = 500;
-
-    /// Extends the shutdown timeout, because a node that exceeds it exits without writing the
-    /// cache.
-    private static final String PATIENCE =
-            "[admin]\nshutdown_timeout_ms = %d\n".formatted(LIMIT.toMillis());
+    /// The system property that tells the training run not to wait for its own result.
+    private static final String TRAINING = "lattice.training";
 
     private static final String READY = "ready";
     private static final String LIBRARIES = "native";
@@ -46,7 +38,9 @@ final class ClassCache {
     /// Returns the cache options for a JVM that runs `command`. Returns none if `classPath`
     /// contains directories, which prevent caching.
     static synchronized List<String> options(List<String> command, List<Path> classPath) {
-        if (made.isEmpty() && classPath.stream().allMatch(Files::isRegularFile)) {
+        if (made.isEmpty()
+                && !Boolean.getBoolean(TRAINING)
+                && classPath.stream().allMatch(Files::isRegularFile)) {
             Path cache = find(command, classPath);
             made =
                     List.of(
@@ -56,8 +50,17 @@ final class ClassCache {
         return made;
     }
 
+    /// Returns the jar with [CacheTraining]. A cache is valid only with the class path of its training.
+    static Path harnessJar() {
+        return folder().resolve(READY).resolve("harness.jar");
+    }
+
+    private static Path folder() {
+        return Tools.root().resolve("lattice-it/target/class-cache");
+    }
+
     private static Path find(List<String> command, List<Path> classPath) {
-        Path folder = Tools.root().resolve("lattice-it/target/class-cache");
+        Path folder = folder();
         Path cache = folder.resolve(READY).resolve(fingerprint(command, classPath) + ".aot");
         try {
             Files.createDirectories(folder);
@@ -74,7 +77,7 @@ final class ClassCache {
                     unpackLibraries(
                             classPath, Files.createDirectories(cache.resolveSibling(LIBRARIES)));
                     Path fresh = folder.resolve("new.aot");
-                    train(folder.resolve("training"), command, fresh);
+                    train(ServerFolder.of("class-cache"), command, fresh);
                     Files.move(fresh, cache, StandardCopyOption.ATOMIC_MOVE);
                 }
             }
@@ -122,54 +125,30 @@ final class ClassCache {
     }
 
     private static void train(Path directory, List<String> command, Path cache) {
+        String jar = Path.of(command.getFirst()).resolveSibling("jar").toString();
+        String classes = Tools.root().resolve("lattice-it/target/classes").toString();
+        Command.run(
+                        LIMIT,
+                        List.of(
+                                jar,
+                                "cf",
+                                harnessJar().toString(),
+                                "-C",
+                                classes,
+                                "io/lattice/it/cluster"))
+                .orThrow();
+
+        List<String> training = new ArrayList<>(command.subList(0, command.size() - 1));
+        training.addAll(
+                List.of(
+                        "-XX:AOTCacheOutput=" + cache,
+                        "-Djava.library.path=" + harnessJar().resolveSibling(LIBRARIES),
+                        "-Dlattice.root=" + Tools.root(),
+                        "-D" + TRAINING + "=true",
+                        CacheTraining.class.getName(),
+                        directory.toString()));
         TestCluster.deleteTree(directory);
-        ServerKind kind = new Trainees(new LatticeKind(PATIENCE), command, cache);
-        try (TestCluster cluster =
-                TestCluster.prepare(TestCluster.Plan.secure(kind, NODES, directory))) {
-            for (int i = 0; i < NODES; i++) {
-                cluster.startNode(i);
-            }
-            for (int i = 0; i < NODES; i++) {
-                cluster.awaitReady(i, LIMIT);
-            }
-            // Send requests so that the classes that serve them are loaded.
-            NodeClient client = cluster.client(0);
-            client.grantWithKeys(1, LIMIT.toSeconds(), "trained/", REQUESTS);
-            for (int i = 0; i < REQUESTS; i++) {
-                var _ = client.linearizableProbe();
-            }
-            ServerProcess trainee = cluster.process(0);
-            int exit = trainee.terminate(LIMIT);
-            if (exit != 0 || !Files.exists(cache)) {
-                throw new IllegalStateException(
-                        "no class cache after a training run" + trainee.logTail(60));
-            }
-        }
+        Command.run(LIMIT, training).orThrow();
         TestCluster.deleteTree(directory);
-    }
-
-    /// Starts the uncached nodes of the training run. The first node writes the class cache.
-    ///
-    /// @param java the command line up to the node's arguments
-    record Trainees(LatticeKind lattice, List<String> java, Path cache) implements ServerKind {
-        @Override
-        public void prepare(NodeSpec node, Layout layout) {
-            lattice.prepare(node, layout);
-        }
-
-        @Override
-        public List<String> command(NodeSpec node, Layout layout, boolean rejoining) {
-            List<String> command = new ArrayList<>(java);
-            if (node.equals(layout.nodes().getFirst())) {
-                command.add(1, "-XX:AOTCacheOutput=" + cache);
-            }
-            command.addAll(LatticeKind.arguments(node));
-            return command;
-        }
-
-        @Override
-        public Map<String, String> environment(NodeSpec node) {
-            return lattice.environment(node);
-        }
     }
 }

@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Runs short-lived external programs and captures their output.
+/// Runs short-lived programs and captures their output. A command of Lattice runs in this JVM if that
+/// is [possible][Invocation#of], unless it has input or starts a node.
 public final class Command {
     private Command() {}
 
@@ -39,21 +40,6 @@ public final class Command {
     ///
     /// @param input what it reads from standard input; null: nothing
     public static Result run(Duration limit, List<String> command, @Nullable String input) {
-        return run(limit, command, input, null);
-    }
-
-    /// Runs a command of Lattice with an empty standard input, in this JVM if that is
-    /// [possible][EmbeddedLattice#argumentsOf]. It is interrupted when it takes longer than `limit`.
-    public static Result lattice(Duration limit, List<String> arguments) {
-        List<String> command = Stream.concat(Tools.lattice().stream(), arguments.stream()).toList();
-        return run(limit, command, null, EmbeddedLattice.argumentsOf(command));
-    }
-
-    private static Result run(
-            Duration limit,
-            List<String> command,
-            @Nullable String input,
-            @Nullable List<String> embedded) {
         Path out = null;
         Path err = null;
         Path in = null;
@@ -62,11 +48,7 @@ public final class Command {
             err = Files.createTempFile("lattice-it", ".err");
             in = Files.createTempFile("lattice-it", ".in");
             Files.writeString(in, input == null ? "" : input);
-            Process process =
-                    embedded == null
-                            ? start(command, in, out, err)
-                            : new EmbeddedLattice(embedded, out, err);
-            int exit = waitFor(process, limit);
+            int exit = waitFor(start(command, in, out, err), limit);
             return new Result(command, exit, text(out), text(err));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot run " + command, e);
@@ -77,8 +59,19 @@ public final class Command {
         }
     }
 
+    /// Runs a command of Lattice with an empty standard input.
+    public static Result lattice(Duration limit, List<String> arguments) {
+        return run(limit, Stream.concat(Tools.lattice().stream(), arguments.stream()).toList());
+    }
+
     private static Process start(List<String> command, Path in, Path out, Path err)
             throws IOException {
+        Invocation invocation = Invocation.of(command);
+        if (invocation != null
+                && Files.size(in) == 0
+                && !Invocation.startsNode(invocation.arguments())) {
+            return new EmbeddedLattice("command", invocation, out, err);
+        }
         StartCount.noteProcess(command);
         return new ProcessBuilder(command)
                 .redirectInput(in.toFile())

@@ -13,7 +13,6 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -34,6 +33,7 @@ final class EmbeddedLattice extends Process {
         System.setIn(InputStream.nullInputStream());
     }
 
+    private final String name;
     private final PrintStream out;
     private final PrintStream err;
     private final Thread main;
@@ -44,23 +44,13 @@ final class EmbeddedLattice extends Process {
     private volatile int status = 1;
 
     /// Starts the program. Its output is appended to the files, which may be the same.
-    EmbeddedLattice(List<String> arguments, Path out, Path err) throws IOException {
-        StartCount.noteEmbedded(arguments);
+    EmbeddedLattice(String name, Invocation invocation, Path out, Path err) throws IOException {
+        StartCount.noteEmbedded(invocation.arguments());
+        this.name = name;
         this.out = appendingTo(out);
         this.err = appendingTo(err);
-        this.main = Thread.ofPlatform().name("main").daemon().unstarted(() -> run(arguments));
+        this.main = Thread.ofPlatform().name("main").daemon().unstarted(() -> run(invocation));
         main.start();
-    }
-
-    /// Returns the arguments of a command line that begins with [Tools#lattice]. Returns null for any
-    /// other, and if the system property `lattice.dist` or `lattice.processes` asks for processes.
-    static @Nullable List<String> argumentsOf(List<String> command) {
-        int first = command.indexOf(Main.class.getName()) + 1;
-        boolean embeddable =
-                first > 0
-                        && !Boolean.getBoolean("lattice.processes")
-                        && command.subList(0, first).equals(Tools.lattice());
-        return embeddable ? command.subList(first, command.size()) : null;
     }
 
     private static PrintStream appendingTo(Path file) throws IOException {
@@ -68,7 +58,8 @@ final class EmbeddedLattice extends Process {
                 new FileOutputStream(file.toFile(), true), true, StandardCharsets.UTF_8);
     }
 
-    private void run(List<String> arguments) {
+    private void run(Invocation invocation) {
+        NodeLogs.label(name);
         try (out;
                 err) {
             int returned =
@@ -76,8 +67,8 @@ final class EmbeddedLattice extends Process {
                             new Host(),
                             out,
                             err,
-                            System.getenv(),
-                            arguments.toArray(String[]::new));
+                            invocation.environment(),
+                            invocation.arguments().toArray(String[]::new));
             Thread running = stopper;
             if (running == null) {
                 status = returned;
@@ -85,6 +76,7 @@ final class EmbeddedLattice extends Process {
                 Uninterruptibles.joinUninterruptibly(running);
             }
         } finally {
+            NodeLogs.close();
             started.complete(false);
         }
     }
@@ -137,11 +129,6 @@ final class EmbeddedLattice extends Process {
     }
 
     @Override
-    public ProcessHandle toHandle() {
-        throw new UnsupportedOperationException("this test needs a node with a process of its own");
-    }
-
-    @Override
     public Stream<ProcessHandle> descendants() {
         return Stream.empty();
     }
@@ -164,14 +151,14 @@ final class EmbeddedLattice extends Process {
     private final class Host implements HostProcess {
         @Override
         public void startLog(Telemetry telemetry, LogForm form) {
-            NodeLogs.sendTo(out);
+            NodeLogs.open(out);
         }
 
         @Override
         public void onShutdown(Runnable action) {
             shutdown =
                     () -> {
-                        NodeLogs.sendTo(out);
+                        NodeLogs.label(name);
                         action.run();
                     };
         }

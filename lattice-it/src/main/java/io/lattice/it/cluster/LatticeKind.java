@@ -174,13 +174,8 @@ public record LatticeKind(
     @Override
     public List<String> command(NodeSpec node, Layout layout, boolean rejoining) {
         List<String> command = new ArrayList<>(Tools.lattice());
-        command.addAll(arguments(node));
+        command.addAll(List.of("start", "--config", node.config().toString()));
         return command;
-    }
-
-    /// Returns the node's command-line arguments.
-    static List<String> arguments(NodeSpec node) {
-        return List.of("start", "--config", node.config().toString());
     }
 
     @Override

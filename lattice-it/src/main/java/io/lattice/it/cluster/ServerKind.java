@@ -6,13 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Defines how a [TestCluster] configures and starts one kind of server, such as etcd or Lattice.
 public sealed interface ServerKind
-        permits EtcdKind,
-                LatticeKind,
-                LatticeAsEtcd,
-                FewFiles,
-                SmallHeap,
-                CombinedNodes,
-                ClassCache.Trainees {
+        permits EtcdKind, LatticeKind, LatticeAsEtcd, FewFiles, SmallHeap {
 
     /// The cluster's name, nodes and certificates, as given in the nodes' configuration.
     ///
@@ -34,12 +28,6 @@ public sealed interface ServerKind
     ///
     /// @param rejoining whether the node starts after its stores were removed
     List<String> command(NodeSpec node, Layout layout, boolean rejoining);
-
-    /// Returns the command line that runs all nodes in one process, or an empty list if each node
-    /// has its own.
-    default List<String> commandForAll(Layout layout) {
-        return List.of();
-    }
 
     /// Returns the variables to add to the environment of the node's process.
     Map<String, String> environment(NodeSpec node);

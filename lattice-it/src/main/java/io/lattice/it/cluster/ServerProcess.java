@@ -45,16 +45,16 @@ public final class ServerProcess implements AutoCloseable {
                 ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
     }
 
-    /// Starts a command line of Lattice in this JVM if that is [possible][EmbeddedLattice#argumentsOf],
+    /// Starts a command line of Lattice in this JVM if that is [possible][Invocation#of],
     /// and otherwise as a process. The test must not kill it or send it a signal.
     public static ServerProcess embed(String name, List<String> command, Path log) {
-        List<String> arguments = EmbeddedLattice.argumentsOf(command);
-        if (arguments == null) {
+        Invocation invocation = Invocation.of(command);
+        if (invocation == null) {
             return start(name, command, Map.of(), log);
         }
         try {
             Files.createDirectories(log.toAbsolutePath().getParent());
-            return new ServerProcess(name, new EmbeddedLattice(arguments, log, log), log);
+            return new ServerProcess(name, new EmbeddedLattice(name, invocation, log, log), log);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start " + command, e);
         }
@@ -103,6 +103,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public long pid() {
+        requireOwnProcess();
         return process.pid();
     }
 
@@ -117,14 +118,25 @@ public final class ServerProcess implements AutoCloseable {
 
     /// Sends SIGKILL to the process and all that it started, and waits until it is gone.
     public void kill() {
-        if (process instanceof EmbeddedLattice) {
-            throw new IllegalStateException(name + " needs a process of its own to be killed");
-        }
+        requireOwnProcess();
         close();
     }
 
-    /// Kills a process or stops an embedded node, and does not wait for the end.
-    void beginClosing() {
+    void requireOwnProcess() {
+        if (process instanceof EmbeddedLattice) {
+            // An exception would count as "not yet" in a condition that is awaited.
+            throw new AssertionError(
+                    name + " runs in the test's JVM; this test needs @OwnProcesses");
+        }
+    }
+
+    /// Closes several at once, so that none outlives another for long.
+    public static void closeAll(List<ServerProcess> all) {
+        all.forEach(ServerProcess::beginClosing);
+        all.forEach(ServerProcess::close);
+    }
+
+    private void beginClosing() {
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
     }
@@ -132,7 +144,7 @@ public final class ServerProcess implements AutoCloseable {
     /// Sends a signal by its name, such as `STOP`, to the process and all that it started.
     public void signal(String signal) {
         process.descendants().forEach(child -> send(signal, child.pid()));
-        send(signal, process.pid());
+        send(signal, pid());
     }
 
     private static void send(String signal, long pid) {
@@ -170,8 +182,14 @@ public final class ServerProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /// Returns the whole log.
+    /// Returns the whole log of a process.
     public String logText() {
+        requireOwnProcess();
+        return sharedLogText();
+    }
+
+    /// Returns the whole log. That of an embedded node also has [its neighbours' lines][NodeLogs].
+    public String sharedLogText() {
         try {
             return Files.exists(log)
                     ? new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
@@ -183,7 +201,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /// Returns the last `lines` lines of the log under a heading.
     public String logTail(int lines) {
-        List<String> all = logText().lines().toList();
+        List<String> all = sharedLogText().lines().toList();
         return "---- %s (%s, %s), end of %s%n%s"
                 .formatted(
                         name,
@@ -195,6 +213,7 @@ public final class ServerProcess implements AutoCloseable {
                                 all.subList(Math.max(0, all.size() - lines), all.size())));
     }
 
+    /// Kills a process or stops an embedded node, and waits for the end.
     @Override
     public void close() {
         beginClosing();

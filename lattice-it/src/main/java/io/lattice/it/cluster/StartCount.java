@@ -27,9 +27,8 @@ final class StartCount {
     private static void note(List<String> arguments, String where) throws IOException {
         String folder = System.getProperty("lattice.notes");
         if (folder != null) {
-            boolean node =
-                    !arguments.isEmpty() && List.of("start", "etcd").contains(arguments.getFirst());
-            String line = (node ? "nodes " : "commands ") + where + "\n";
+            String line =
+                    (Invocation.startsNode(arguments) ? "nodes " : "commands ") + where + "\n";
             Path file = Files.createDirectories(Path.of(folder)).resolve("starts");
             Files.writeString(file, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }

@@ -10,14 +10,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a test cluster of one or more real server processes and injects faults into them. Only the
-/// creating thread may use it.
+/// Runs a test cluster of one or more real servers and injects faults into them. Each server is a
+/// process, unless it is [embedded][#embed]. Only the creating thread may use the cluster.
 ///
 /// [#close()] stops every process and closes every client. The directory is kept so that the logs
 /// can be read.
@@ -32,6 +34,7 @@ public final class TestCluster implements AutoCloseable {
     private final List<@Nullable ServerProcess> processes = new ArrayList<>();
     private final List<NodeClient> clients = new ArrayList<>();
     private final boolean[] wiped;
+    private IntPredicate embedded = _ -> false;
 
     private TestCluster(ServerKind kind, ServerKind.Layout layout, TestNetwork network) {
         this.kind = kind;
@@ -112,16 +115,14 @@ public final class TestCluster implements AutoCloseable {
 
     /// Starts all nodes and waits until each serves a linearizable read.
     public void startAll() {
-        List<String> command = kind.commandForAll(layout);
-        if (command.isEmpty()) {
-            IntStream.range(0, size()).forEach(this::startNode);
-        } else {
-            NodeSpec first = node(0);
-            ServerProcess all =
-                    ServerProcess.start("all", command, kind.environment(first), first.log());
-            processes.replaceAll(_ -> all);
-        }
+        IntStream.range(0, size()).forEach(this::startNode);
         awaitReady();
+    }
+
+    /// Lets some of Lattice's nodes run [in this JVM][ServerProcess#embed] from their next start on. A
+    /// node with variables, limits or a network namespace of its own remains a process.
+    public void embed(IntPredicate nodes) {
+        embedded = nodes;
     }
 
     public int size() {
@@ -157,7 +158,7 @@ public final class TestCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /// Starts the node's process and returns at once.
+    /// Starts the node and returns at once.
     public void startNode(int index) {
         NodeSpec node = node(index);
         ServerProcess old = processes.get(index);
@@ -166,9 +167,12 @@ public final class TestCluster implements AutoCloseable {
         }
         List<String> command = new ArrayList<>(network.prefix(index));
         command.addAll(kind.command(node, layout, wiped[index]));
+        Map<String, String> environment = kind.environment(node);
         processes.set(
                 index,
-                ServerProcess.start(node.name(), command, kind.environment(node), node.log()));
+                embedded.test(index) && environment.isEmpty()
+                        ? ServerProcess.embed(node.name(), command, node.log())
+                        : ServerProcess.start(node.name(), command, environment, node.log()));
         wiped[index] = false;
     }
 
@@ -200,17 +204,23 @@ public final class TestCluster implements AutoCloseable {
 
     /// Sends SIGKILL to all nodes before it waits for the end of any.
     public void killAll() {
-        List<Thread> killers =
-                IntStream.range(0, size())
-                        .mapToObj(i -> Thread.ofPlatform().start(() -> kill(i)))
-                        .toList();
-        for (Thread killer : killers) {
-            try {
-                killer.join();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        started().forEach(ServerProcess::requireOwnProcess);
+        takeAllDown();
+    }
+
+    /// Ends a node, for a test that only needs it to be absent. A process is killed, and an embedded
+    /// node is stopped.
+    public void takeDown(int index) {
+        process(index).close();
+    }
+
+    /// [Takes all nodes down][#takeDown] at once.
+    public void takeAllDown() {
+        ServerProcess.closeAll(started().toList());
+    }
+
+    private Stream<ServerProcess> started() {
+        return processes.stream().filter(Objects::nonNull);
     }
 
     /// Sends SIGSTOP: the process keeps its connections and does nothing.
@@ -284,14 +294,10 @@ public final class TestCluster implements AutoCloseable {
     /// Waits until the node serves a linearizable read. Fails immediately if its process has
     /// exited.
     public void awaitReady(int index) {
-        awaitReady(index, READY_LIMIT);
-    }
-
-    void awaitReady(int index, Duration limit) {
         NodeClient client = clients.get(index);
         Await.until(
                 node(index).name() + " answers a linearizable read",
-                limit,
+                READY_LIMIT,
                 () -> {
                     if (!process(index).isAlive()) {
                         throw new NodeEndedError(process(index).logTail(LOG_LINES));
@@ -347,20 +353,16 @@ public final class TestCluster implements AutoCloseable {
 
     /// Returns the last lines of every node's log.
     public String logTails() {
-        return processes.stream()
-                .filter(Objects::nonNull)
+        return started()
                 .map(process -> process.logTail(LOG_LINES))
                 .collect(Collectors.joining(System.lineSeparator()));
     }
 
     @Override
     public void close() {
-        for (ServerProcess process : processes) {
-            if (process != null) {
-                process.close();
-            }
-        }
+        // An embedded node would wait for its clients' calls.
         clients.forEach(NodeClient::close);
+        takeAllDown();
         network.close();
     }
 

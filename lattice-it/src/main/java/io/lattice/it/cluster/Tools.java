@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the programs that tests run: the pinned etcd tools, Lattice itself, the JVM.
@@ -99,7 +100,9 @@ public final class Tools {
                                 // Classes for reflective calls are made at each start.
                                 "-Djdk.reflect.useNativeAccessorOnly=true",
                                 "-cp",
-                                classPath.stream()
+                                Stream.concat(
+                                                classPath.stream(),
+                                                Stream.of(ClassCache.harnessJar()))
                                         .map(Path::toString)
                                         .collect(Collectors.joining(File.pathSeparator)),
                                 "io.lattice.server.cli.Main"));

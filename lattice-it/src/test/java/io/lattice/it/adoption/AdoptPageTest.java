@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The commands of docs/adopt.md work as they are written.
 @Tag(Needs.GO)
+@Tag("faults")
 class AdoptPageTest {
     @RegisterExtension static final Clusters clusters = new Clusters();
 

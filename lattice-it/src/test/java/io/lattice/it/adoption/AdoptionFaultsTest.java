@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -84,7 +85,7 @@ class AdoptionFaultsTest {
 
     private static void reconfigure(Trial trial, UnaryOperator<String> change) throws IOException {
         Path config = trial.lattice().node(0).config();
-        trial.lattice().kill(0);
+        trial.lattice().takeDown(0);
         Files.writeString(config, change.apply(Files.readString(config)));
         trial.lattice().startAll();
     }
@@ -172,7 +173,7 @@ class AdoptionFaultsTest {
 
         // The restored etcd overtakes both the revision and the Raft index, and repeats the copy's
         // last change.
-        trial.lattice().kill(0);
+        trial.lattice().takeDown(0);
         trial.restoreEtcd(snapshot);
         write(trial, 4, 10);
         trial.etcdctl("put", "same", "1");
@@ -183,7 +184,7 @@ class AdoptionFaultsTest {
         trial.restoreEtcd(snapshot);
         requireStopped(trial, "found revision 6; allowed 506 or more", 506);
 
-        trial.lattice().kill(0);
+        trial.lattice().takeDown(0);
         write(trial, 3, 10);
         trial.etcdctl("compact", "8");
         trial.lattice().startAll();
@@ -212,12 +213,12 @@ class AdoptionFaultsTest {
 
         etcd.kill(endpoints.indexOf(followed));
         trial.awaitRelayedWrite(0);
-        assertThat(lattice.process(0).logText()).containsOnlyOnce("copies a snapshot");
+        assertThat(lattice.process(0).sharedLogText()).containsOnlyOnce("copies a snapshot");
 
         etcd.killAll();
         etcd.startAll();
         trial.awaitRelayedWrite(0);
-        assertThat(lattice.process(0).logText())
+        assertThat(lattice.process(0).sharedLogText())
                 .containsSubsequence("copies a snapshot", "copies a snapshot");
     }
 
@@ -271,6 +272,7 @@ class AdoptionFaultsTest {
     }
 
     @Test
+    @OwnProcesses
     void anInterruptedFirstCopyBeginsAgainAndALongOutageIsCaughtUp() throws IOException {
         Path backup = Files.createDirectory(folder.resolve("backup"));
         Trial trial =

@@ -8,6 +8,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.lattice.cp.client.Channels;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -258,6 +259,7 @@ class ChangedUsersTest {
     }
 
     @Test
+    @OwnProcesses
     void aRestoredEtcdWithOtherUsersAtTheSameRevisionConfirmsNobody(@TempDir Path folder)
             throws Exception {
         Trial trial =

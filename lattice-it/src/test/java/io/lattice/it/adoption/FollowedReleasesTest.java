@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Channel;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -30,6 +31,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,8 +48,14 @@ class FollowedReleasesTest {
 
     @TempDir Path folder;
 
+    @Test
+    @OwnProcesses
+    void theCopyOfTheNewestReleaseAlsoSurvivesAKill() throws Exception {
+        theCopyStaysEqualAndTakesOver("etcd");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"etcd-3.5", "etcd-3.6", "etcd"})
+    @ValueSource(strings = {"etcd-3.5", "etcd-3.6"})
     void theCopyStaysEqualAndTakesOver(String program) throws Exception {
         Path backup = Files.createDirectory(folder.resolve("backup"));
         TestCluster etcd = clusters.secure(program, new EtcdKind(true, 0, program), 3);
@@ -84,7 +92,9 @@ class FollowedReleasesTest {
         trial.start("prod");
         trial.awaitEqual();
 
-        int leader = trial.lattice().killLeader();
+        int leader = trial.lattice().awaitLeader();
+        trial.lattice().takeDown(leader);
+        trial.lattice().awaitLeader();
         write(trial, 2);
         trial.lattice().startNode(leader);
         trial.lattice().awaitReady();

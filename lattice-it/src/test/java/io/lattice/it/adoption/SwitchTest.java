@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -135,6 +136,7 @@ class SwitchTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @OwnProcesses
     void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale(boolean large) throws IOException {
         Trial trial = follow("restored-" + large);
         NodeClient etcd = trial.etcd().client(0);
@@ -275,7 +277,7 @@ class SwitchTest {
     @Test
     void aForcedCopyOfTheClusterNeitherWritesToEtcdNorFencesIt() {
         Trial trial = follow("forced");
-        trial.lattice().kill(0);
+        trial.lattice().takeDown(0);
         List<String> command = new ArrayList<>(Tools.lattice());
         command.addAll(
                 List.of(

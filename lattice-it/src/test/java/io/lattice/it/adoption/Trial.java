@@ -250,7 +250,7 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
         Await.until(
                 words,
                 LIMIT,
-                () -> lattice.process(node).logText().contains(words),
+                () -> lattice.process(node).sharedLogText().contains(words),
                 lattice::logTails);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
@@ -128,6 +129,7 @@ class TwinSourceTest {
     }
 
     @Test
+    @OwnProcesses
     void aNodeThatReachesTheTwinRelaysNothingAndANewLeaderNeedsNoSnapshot() throws IOException {
         prepare("relay", 3, "");
         TestCluster lattice = trial.lattice();
@@ -157,6 +159,7 @@ class TwinSourceTest {
     }
 
     @Test
+    @OwnProcesses
     void onceAnEqualTwinIsFollowedNoNodeRelaysToTheOriginal() throws IOException {
         prepare("lineage", 3, "");
         TestCluster lattice = trial.lattice();
@@ -217,7 +220,7 @@ class TwinSourceTest {
 
         trial.awaitLog(0, "has another start time");
         trial.awaitRelayedWrite(0);
-        assertThat(trial.lattice().process(0).logText())
+        assertThat(trial.lattice().process(0).sharedLogText())
                 .containsSubsequence("has another start time", "copies a snapshot");
     }
 

@@ -58,7 +58,7 @@ class AppendOnlyBucketTest {
             assertThat(node.run("backup", "status").err())
                     .contains("expired objects cannot be deleted");
 
-            node.cluster().killAll();
+            node.cluster().takeAllDown();
             listed.clear();
             node.cluster().startAll();
             node.run("backup", "now").orThrow();

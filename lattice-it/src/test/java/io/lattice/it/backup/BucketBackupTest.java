@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
@@ -31,6 +32,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /// Real nodes and commands with a backup in SeaweedFS.
 @Tag("faults")
+@OwnProcesses
 class BucketBackupTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

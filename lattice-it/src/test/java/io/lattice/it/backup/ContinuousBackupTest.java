@@ -13,6 +13,7 @@ import io.lattice.cli.backup.restore.Archive;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -52,7 +53,7 @@ class ContinuousBackupTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
     private static String restoreAll(TestCluster cluster, Path folder, String... options) {
-        cluster.killAll();
+        cluster.takeAllDown();
         String printed = "";
         for (int i = 0; i < cluster.size(); i++) {
             cluster.wipe(i);
@@ -258,7 +259,7 @@ class ContinuousBackupTest {
         node.put("main", "k", "shared");
         Path config = node.cluster().node(0).config();
         String original = Files.readString(config);
-        node.cluster().killAll();
+        node.cluster().takeAllDown();
         Files.writeString(config, original.replace("tenant.acme", "tenant.other"));
         node.cluster().startAll();
         Archive archive =
@@ -271,7 +272,7 @@ class ContinuousBackupTest {
                 LIMIT,
                 () -> assertDoesNotThrow(archive::names).getNamesCount() == 1);
 
-        node.cluster().killAll();
+        node.cluster().takeAllDown();
         node.cluster().wipe(0);
         restoreTo(config.resolveSibling("data"), folder).orThrow();
         Files.writeString(config, original.replace("[\"acme\"]", "[\"newcomer\"]"));
@@ -321,7 +322,7 @@ class ContinuousBackupTest {
         grown.move("moved", "g2");
         node.put("moved", "k", "after");
         node.run("backup", "now").orThrow();
-        node.cluster().killAll();
+        node.cluster().takeAllDown();
         TestCluster.deleteTree(folder.resolve("_catalog"));
         Files.move(earlier, folder.resolve("_catalog"));
         restoreAll(node.cluster(), folder);
@@ -483,7 +484,8 @@ class ContinuousBackupTest {
         }
 
         node.await("default", "the hold is given up", found -> found.getMark().getGaps() > 0);
-        assertThat(node.cluster().process(0).logText()).doesNotContain("its writes are refused");
+        assertThat(node.cluster().process(0).sharedLogText())
+                .doesNotContain("its writes are refused");
         assertThat(node.put("default", "k", "v")).isPositive();
     }
 
@@ -530,7 +532,7 @@ class ContinuousBackupTest {
         Files.move(folder, unmounted);
         Files.createDirectory(folder);
         compactUnsavedHistory(node);
-        node.cluster().killAll();
+        node.cluster().takeAllDown();
         node.cluster().startAll();
 
         assertThat(node.run("backup", "now", "--base", "--tenant=default").err())
@@ -609,7 +611,7 @@ class ContinuousBackupTest {
         node.run("backup", "follow", "--from", folder, "--tenant=default", "--into=acme", "--once")
                 .orThrow();
         node.run("tenant", "promote", "acme", "--bump-revision=0").orThrow();
-        node.cluster().killAll();
+        node.cluster().takeAllDown();
         Files.writeString(
                 spec.config(),
                 Files.readString(spec.config()).replace("tenant.acme", "tenant.other"));
@@ -622,6 +624,7 @@ class ContinuousBackupTest {
 
     @Test
     @Tag("faults")
+    @OwnProcesses
     void aCleanStopSavesTheLastWritesWithAndWithoutAMajority() {
         Path folder = CLUSTERS.directory("stopped-backup");
         GrownCluster grown =
@@ -684,6 +687,7 @@ class ContinuousBackupTest {
 
     @Test
     @Tag("faults")
+    @OwnProcesses
     void anIdleTimeIsRestoredAndATimeAfterAFailureIsRefused() throws IOException {
         Path folder = CLUSTERS.directory("late-backup");
         BackedUpNode node = start(CLUSTERS, "late", BackedUpNode.sections(folder, ""));

@@ -159,7 +159,7 @@ class EncryptedBackupTest {
         assertThat(keyring).content().doesNotContain(firstKey);
         assertThat(restored("--keyring", keyring))
                 .contains("plain-value", "first-value", "last-value");
-        assertThat(secrets).hasSize(2).noneMatch(cluster.process(0).logText()::contains);
+        assertThat(secrets).hasSize(2).noneMatch(cluster.process(0).sharedLogText()::contains);
     }
 
     @Test
@@ -173,7 +173,7 @@ class EncryptedBackupTest {
         List<Path> before = objects("");
 
         Files.move(outdated, keyring, StandardCopyOption.ATOMIC_MOVE);
-        cluster.killAll();
+        cluster.takeAllDown();
         cluster.startAll();
         put("outdated");
 
@@ -243,7 +243,7 @@ class EncryptedBackupTest {
         Await.until(
                 "the node logs " + text,
                 LIMIT,
-                () -> cluster.process(0).logText().contains(text),
+                () -> cluster.process(0).sharedLogText().contains(text),
                 cluster::logTails);
     }
 

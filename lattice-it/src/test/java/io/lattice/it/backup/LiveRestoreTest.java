@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -86,6 +87,7 @@ class LiveRestoreTest {
 
     @Test
     @Tag("faults")
+    @OwnProcesses
     void aRestoreGoesOnAfterTheCommandAndTheNodeWereKilled() {
         BackedUpNode node = start("killed");
         node.put("default", "first", "v");
@@ -337,7 +339,7 @@ class LiveRestoreTest {
                     LIMIT,
                     () -> follower.logText().contains("is at revision"),
                     follower::logText);
-            standby.cluster().kill(0);
+            standby.cluster().takeDown(0);
             etcdctl.run("--user=root:secret", "put", "k", "three").orThrow();
             long revision =
                     Long.parseLong(
@@ -351,7 +353,7 @@ class LiveRestoreTest {
                     LIMIT,
                     () -> follower.logText().contains("is at revision " + revision),
                     follower::logText);
-            primary.cluster().kill(0);
+            primary.cluster().takeDown(0);
             assertThatThrownBy(() -> standby.put("default", "k", "early"))
                     .hasMessageContaining("serves no clients yet");
 

@@ -6,6 +6,7 @@ import static io.lattice.it.backup.BackedUpNode.restoreTo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -43,6 +44,7 @@ class OldDisksTest {
     }
 
     @Test
+    @OwnProcesses
     void aTimelineWithSegmentsThatTheDisksDoNotKnowIsLeft() throws IOException {
         Path folder = CLUSTERS.directory("backup");
         TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(sections(folder)), 1);
@@ -96,7 +98,7 @@ class OldDisksTest {
         BackedUpNode original = BackedUpNode.start(CLUSTERS, "original", sections);
         original.put("default", "k", "shared");
         original.awaitSaved("default");
-        original.cluster().killAll();
+        original.cluster().takeAllDown();
         BackedUpNode clone =
                 new BackedUpNode(
                         CLUSTERS.prepare(
@@ -122,7 +124,7 @@ class OldDisksTest {
                             found.getRestorable()
                                     && found.getMark().getConflict().contains("--take-over"));
         }
-        clone.cluster().killAll();
+        clone.cluster().takeAllDown();
         Path data = CLUSTERS.directory("chosen");
         assertThat(restoreTo(data, folder).err()).contains("side by side");
         original.run("backup", "now", "--take-over").orThrow();

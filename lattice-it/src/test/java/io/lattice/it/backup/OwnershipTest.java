@@ -1,12 +1,12 @@
 package io.lattice.it.backup;
 
-import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
 import static io.lattice.it.backup.BackedUpNode.restoreTo;
 import static io.lattice.it.backup.BackedUpNode.start;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -66,11 +66,11 @@ class OwnershipTest {
         BackedUpNode drill = restore("copy", folder);
         drill.cluster().startAll();
         assertThat(drill.run("backup", "now").err()).contains("was still running", "--take-over");
-        original.cluster().killAll();
+        original.cluster().takeAllDown();
         drill.run("tenant", "suspend", "acme").orThrow();
         drill.run("tenant", "erase", "acme", "--yes").orThrow();
         assertThat(drill.run("backup", "now").err()).contains("was still running");
-        drill.cluster().killAll();
+        drill.cluster().takeAllDown();
         BackedUpNode empty = start(CLUSTERS, "empty", BackedUpNode.sections(folder, ""));
         empty.put("acme", "k", "one");
         empty.put("acme", "k", "two");
@@ -79,13 +79,14 @@ class OwnershipTest {
 
         assertThat(empty.run("backup", "now", "--take-over").orThrow().err())
                 .contains("another cluster (life ", "stops the backup");
-        empty.cluster().killAll();
+        empty.cluster().takeAllDown();
         original.cluster().startAll();
         assertThat(original.run("backup", "now").err()).contains("an administrator has given it");
         assertThat(newest(folder).orThrow().out()).contains("acme at revision 3");
     }
 
     @Test
+    @OwnProcesses
     void anOwnerThatWasAwayGetsItsLocationBack() {
         Path folder = CLUSTERS.directory("away-backup");
         BackedUpNode original = start(CLUSTERS, "away", BackedUpNode.sections(folder, ""));
@@ -151,7 +152,7 @@ class OwnershipTest {
                                 folder, "[encryption]\nkeyring_path = \"%s\"".formatted(keyring)));
         original.put("default", "k", "secret");
         original.awaitSaved("default");
-        original.cluster().killAll();
+        original.cluster().takeAllDown();
         List<Path> before = tenantFiles(folder);
         BackedUpNode plain = restore("plain", folder, "--keyring=" + keyring);
         plain.cluster().startAll();
@@ -222,17 +223,16 @@ class OwnershipTest {
         BackedUpNode original = start(CLUSTERS, "lost", BackedUpNode.sections(folder, ""));
         original.put("default", "k", "saved");
         original.awaitSaved("default");
-        original.cluster().killAll();
+        original.cluster().takeAllDown();
         BackedUpNode drill = restore("merged", folder, "--single-group");
         drill.cluster().startAll();
         assertThat(drill.run("backup", "now").err()).contains("restored as a copy", "--take-over");
-        drill.cluster().killAll();
+        drill.cluster().takeAllDown();
         BackedUpNode successor = restore("brief", folder);
         successor.cluster().startAll();
 
         successor.put("default", "k", "last");
-        successor.cluster().process(0).signal("TERM");
-        successor.cluster().process(0).awaitExit(LIMIT);
+        successor.cluster().terminate(0);
 
         assertThat(newest(folder).orThrow().out()).contains("default at revision 3");
 

@@ -61,7 +61,7 @@ class RestoredAccessTest {
         Path config = grown.cluster().node(0).config();
         Files.writeString(config, Files.readString(config).replace(section, ""));
         // The tests must find a backup that nothing writes.
-        grown.cluster().kill(0);
+        grown.cluster().takeDown(0);
         grown.cluster().startAll();
     }
 
@@ -71,7 +71,7 @@ class RestoredAccessTest {
 
     private static void restore(String option) {
         TestCluster node = grown.cluster();
-        node.kill(0);
+        node.takeDown(0);
         node.wipe(0);
         administer(
                 "backup restore --from=%s --data-dir=%s %s"
@@ -158,7 +158,7 @@ class RestoredAccessTest {
         TestCluster node = grown.cluster();
 
         for (Path file : List.of(snapshot, written)) {
-            node.kill(0);
+            node.takeDown(0);
             node.wipe(0);
             List<String> command = new ArrayList<>(Tools.lattice());
             command.addAll(

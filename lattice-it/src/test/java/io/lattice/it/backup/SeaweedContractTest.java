@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag(Needs.S3)
+@Tag("faults")
 class SeaweedContractTest extends BucketContract {
     private static final Map<String, String> KEYS = keys(S3Server.KEY, S3Server.SECRET);
 

@@ -283,7 +283,7 @@ class SnapshotFilesTest {
     @Tag("faults")
     void oneNodeIsEnoughForANewCluster() {
         List<Object> expected = contents(lattice.client(0));
-        lattice.killAll();
+        lattice.takeAllDown();
         lattice.wipe(1);
         Path directory = lattice.node(0).directory();
         List<String> command = new ArrayList<>(Tools.lattice());

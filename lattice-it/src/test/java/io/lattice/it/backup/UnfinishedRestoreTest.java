@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// No way of starting a node accepts or changes a directory that a killed restore has left.
+@Tag("faults")
 class UnfinishedRestoreTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -11,11 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `lattice start` with a configuration that is wrong: exit code 2, the key and what is allowed are named,
 /// no directory is touched.
+@Tag("faults")
 class ConfigurationErrorsTest {
     @TempDir private Path directory;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.LoopbackNetwork;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A single node whose files were changed, mixed up or had no room.
 @Tag("faults")
+@OwnProcesses
 class DamagedFilesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.LatticeAsEtcd;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// All kinds are flipped at once, which saves most of the starts. Each refusal must name one file, which is then
 /// repaired. The member must finally serve with the remaining flips, and those must be known to be harmless.
 @Tag("faults")
+@OwnProcesses
 class EveryFileFlippedTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

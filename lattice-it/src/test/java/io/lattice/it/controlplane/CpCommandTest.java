@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `lattice cp` as an operator runs it, against a real etcd with mutual TLS.
 @Tag(Needs.GO)
+@Tag("faults")
 class CpCommandTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -102,7 +103,6 @@ class CpCommandTest {
     }
 
     @Test
-    @Tag("faults")
     void aPrunedNameReturnsOnlyToItsOwnerAndAGroupKeepsItsId() throws Exception {
         TestCluster cp = CLUSTERS.secure("pruned", new EtcdKind(false), 1);
         String owned =
@@ -142,7 +142,6 @@ class CpCommandTest {
 
     /// More than a transaction of etcd may compare.
     @Test
-    @Tag("faults")
     void aManifestOfManyGroupsIsChangedInParts() throws Exception {
         TestCluster cp = CLUSTERS.secure("many", new EtcdKind(false), 1);
         for (int part = 0; part < 2; part++) {

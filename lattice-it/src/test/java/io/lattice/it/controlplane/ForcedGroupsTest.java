@@ -45,7 +45,7 @@ class ForcedGroupsTest {
         cp.putTenant("acme", "g2");
         lattice.startAll();
         TENANTS.forEach(tenant -> put(0, tenant, "before"));
-        lattice.killAll();
+        lattice.takeAllDown();
         lattice.wipe(1);
 
         Path directory = lattice.node(0).directory();

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -84,6 +85,7 @@ class GroupsTest {
     }
 
     @Test
+    @OwnProcesses
     void eachTenantIsServedByItsGroup() throws Exception {
         start();
         List<String> groups = List.of("g1", "g2");
@@ -323,7 +325,7 @@ class GroupsTest {
         awaitThatAIsNotOpened(0);
         assertThat(put(0, "acme", "still")).isEqualTo(2);
         lattice.terminate(0);
-        int former = lattice.process(0).logText().length();
+        int former = lattice.process(0).sharedLogText().length();
         lattice.startNode(0);
         lattice.awaitReady(0);
         awaitThatAIsNotOpened(former);
@@ -339,7 +341,7 @@ class GroupsTest {
         Await.until(
                 "the node says what it doesn't take",
                 LIMIT,
-                () -> lattice.process(0).logText().substring(from).contains(refusal),
+                () -> lattice.process(0).sharedLogText().substring(from).contains(refusal),
                 lattice::logTails);
     }
 

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.manifest.ControlPlane;
@@ -61,7 +62,7 @@ class ListenersTest {
         awaitMembers(LISTENER, List.of(0, 1), List.of(LISTENER));
 
         itServesWhatAClientAsksFor();
-        itIsNotMissedWhenItIsKilled();
+        itIsNotMissedWhenItIsDown();
         withoutAMajorityOfTheVotersItIsOfNoHelp();
         itCountsWhenItIsAVoter();
         int out = theLeaderBecomesAListenerAndLeaves();
@@ -69,6 +70,7 @@ class ListenersTest {
     }
 
     @Test
+    @OwnProcesses
     void aVoterOfTwoThatRestartsWhileItLeavesVotesUntilItIsRemoved() throws IOException {
         cp = CLUSTERS.controlPlane();
         lattice = CLUSTERS.placed(cp);
@@ -133,8 +135,8 @@ class ListenersTest {
         assertThat(range(LISTENER, "leased", false).getKvsCount()).isZero();
     }
 
-    private void itIsNotMissedWhenItIsKilled() {
-        lattice.kill(LISTENER);
+    private void itIsNotMissedWhenItIsDown() {
+        lattice.takeDown(LISTENER);
         put(0, "while it is away");
         lattice.startNode(LISTENER);
         lattice.awaitReady(LISTENER);
@@ -144,7 +146,7 @@ class ListenersTest {
 
     private void withoutAMajorityOfTheVotersItIsOfNoHelp() {
         int leader = lattice.awaitLeader();
-        lattice.kill(1 - leader);
+        lattice.takeDown(1 - leader);
         for (int node : List.of(leader, LISTENER)) {
             Await.until(
                     "node " + node + " knows no leader",
@@ -179,7 +181,7 @@ class ListenersTest {
         }
         int leader = lattice.awaitLeader();
         int other = (leader + 1) % 3;
-        lattice.kill(leader);
+        lattice.takeDown(leader);
         Await.until(
                 "the two others have a leader",
                 LIMIT,
@@ -218,7 +220,7 @@ class ListenersTest {
         List<Integer> voters = IntStream.range(0, 3).filter(i -> i != node).boxed().toList();
         cp.putGroup("g1", lattice, voters, List.of(node));
         awaitMembers(node, voters, List.of(node));
-        lattice.kill(node);
+        lattice.takeDown(node);
         cp.putGroup("g1", lattice, 0, 1, 2);
         lattice.startNode(node);
 

@@ -206,7 +206,7 @@ class PlacedClusterTest {
     }
 
     private void aNodeThatIsRestartedServesFromItsDisk(String digest) throws Exception {
-        lattice.kill(2);
+        lattice.takeDown(2);
         lattice.startNode(2);
         Await.until(
                 "the restarted node serves",

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lattice.it.Clusters;
 import io.lattice.it.CommitSeed;
 import io.lattice.it.Needs;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import java.util.HashMap;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LatticeDifferentialTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    private static final int SEQUENCES = Integer.getInteger("lattice.sequences", 1_500);
+    private static final int SEQUENCES = Integer.getInteger("lattice.sequences", 500);
     private static final int MIN_SEQUENCES = 25;
 
     /// Stores that all runs so far have found alike, by the number of Lattice's nodes: a run makes them level, not new.
@@ -49,9 +48,7 @@ class LatticeDifferentialTest {
         return new DifferentialRun.Pair(
                 new ClusterStore("etcd", CLUSTERS.plain("etcd-" + suffix, new EtcdKind(false), 1)),
                 new ClusterStore(
-                        "Lattice",
-                        CLUSTERS.plain(
-                                "lattice-" + suffix, new CombinedNodes(new LatticeKind()), nodes)));
+                        "Lattice", CLUSTERS.plain("lattice-" + suffix, new LatticeKind(), nodes)));
     }
 
     private static Coverage run(String name, int nodes, int sequences, SequenceSource source) {

@@ -40,6 +40,7 @@ abstract class GroupScenario extends Scenario {
                             .replace("\"quorum\"", confirming ? "\"sync\"" : "\"quorum\"");
             Files.writeString(node.config(), text);
         }
+        cluster.embed(node -> node != VICTIM);
         cluster.startNode(PEER);
         cluster.startNode(OTHER_PEER);
         victim.startAndAwait();

@@ -174,7 +174,7 @@ final class NodeInGroup {
         @Override
         void prepare() {
             makeLeader(VICTIM);
-            cluster.kill(OTHER_PEER);
+            cluster.takeDown(OTHER_PEER);
             cluster.node(OTHER_PEER).stores().forEach(TestCluster::deleteTree);
         }
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Clients need certificates, but without `--client-cert-auth` these don't say who they are: JSON calls may log in, others have to.
 @Tag(Needs.CURL)
 @Tag(Needs.GO)
+@Tag("faults")
 class CertificateUsersTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 /// Members that find each other by DNS SRV records, in a network that has a DNS server of its own: the programs ask only the system's.
 @Tag(Needs.GO)
 @Tag(Needs.ROOT)
+@Tag("faults")
 class DiscoveryTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final List<Integer> CLIENT_PORTS = List.of(2379, 3379);

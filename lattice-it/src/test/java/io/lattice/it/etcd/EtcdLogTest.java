@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A node that runs as `etcd` writes etcd's log form, and the lines that scripts wait for.
+@Tag("faults")
 class EtcdLogTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final String READY = "ready to serve client requests";
@@ -120,7 +121,6 @@ class EtcdLogTest {
     }
 
     @Test
-    @Tag("faults")
     void theLogTellsAMemberFromARemovedOne() throws IOException {
         Path directory = directory("etcd-log-members");
         ServerProcess first = start(directory, 0, 3, "json");

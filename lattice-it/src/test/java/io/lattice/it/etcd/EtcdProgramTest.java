@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 /// `etcd` of the distribution and the real one, given the same options.
 @Tag(Needs.CURL)
 @Tag(Needs.GO)
+@Tag("faults")
 class EtcdProgramTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int MEMBERS = 3;
@@ -74,7 +75,6 @@ class EtcdProgramTest {
 
     /// Started three times: with options, with variables, and with files.
     @Test
-    @Tag("faults")
     void membersOfAClusterAreStartedTheSameWay() throws IOException {
         TestCertificates tls =
                 TestCertificates.create(directory.resolve("tls"), List.of("127.0.0.1"));
@@ -107,7 +107,6 @@ class EtcdProgramTest {
     }
 
     @Test
-    @Tag("faults")
     void membersWithCertificatesOfTheirOwnFormACluster() {
         List<Integer> ports = IntStream.range(0, 4).mapToObj(_ -> Ports.free()).toList();
         String cluster =

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Members whose hosts are called as containers are, with an underscore, which is no name of a host for Java's URLs.
 @Tag(Needs.GO)
+@Tag("faults")
 class HostNamesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

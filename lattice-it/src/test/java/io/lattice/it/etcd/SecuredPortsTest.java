@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// What the ports of `bin/etcd` serve, refuse, log and count when they have a CA. The shared member
 /// is strict.
 @Tag(Needs.CURL)
+@Tag("faults")
 class SecuredPortsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
     private static final Duration LIMIT = Duration.ofSeconds(90);

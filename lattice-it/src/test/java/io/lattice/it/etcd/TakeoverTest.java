@@ -34,6 +34,7 @@ import org.junit.jupiter.api.TestInfo;
 /// `bin/etcd` is started on the directories of a real etcd, and on those that etcdutl has restored.
 @Tag(Needs.GO)
 @Tag(Needs.CURL)
+@Tag("faults")
 class TakeoverTest {
     private static final String ROOT = "--user=root:secret";
 
@@ -85,7 +86,6 @@ class TakeoverTest {
 
     /// The database is replaced by an early copy, so that every kind of request is only in the log.
     @Test
-    @Tag("faults")
     void whatOnlyTheLogHasIsAppliedAsEtcdAppliedIt() throws IOException {
         String log = "--wal-dir=" + members.path("log");
         Path database = members.data(0).resolve("member/snap/db");
@@ -183,7 +183,6 @@ class TakeoverTest {
     }
 
     @Test
-    @Tag("faults")
     void killedMembersAgreeOnWhatAMajorityHasAndTheLaggingOneFetchesIt() {
         members.startEtcd(0, "n0", cluster(3), LAZY_DATABASE);
         members.startEtcd(1, "n1", cluster(3));
@@ -223,7 +222,6 @@ class TakeoverTest {
     }
 
     @Test
-    @Tag("faults")
     void membersThatRestoredDifferentSnapshotsFormNoCluster() throws IOException {
         List<Path> snapshots = List.of(snapshotWith("one"), snapshotWith("two"));
         for (int member = 0; member < 3; member++) {
@@ -255,7 +253,6 @@ class TakeoverTest {
     }
 
     @Test
-    @Tag("faults")
     void aSurvivorIsForcedAndARunningEtcdIsLeftAlone() {
         members.startEtcd(0, "n0", cluster(2), LAZY_DATABASE);
         members.startEtcd(1, "n1", cluster(2));
@@ -272,7 +269,6 @@ class TakeoverTest {
     }
 
     @Test
-    @Tag("faults")
     void theCheckRefusesAPeerCertificateThatCannotCallOthers() {
         members.startEtcd(0, "n0", cluster(2));
         members.startEtcd(1, "n1", cluster(2));
@@ -317,7 +313,6 @@ class TakeoverTest {
     /// The members n0 and n1 differ as healthy ones may: in a password's salt, and in the least TTL.
     /// Another value in the database of n2 stands for damage.
     @Test
-    @Tag("faults")
     void membersThatDifferAreNamedByTheCheckAndEndWithOneState() throws IOException {
         members.startEtcd(0, "n0", cluster(3));
         members.startEtcd(1, "n1", cluster(3));

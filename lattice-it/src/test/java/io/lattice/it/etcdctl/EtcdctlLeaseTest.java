@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.Needs;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
@@ -35,7 +34,7 @@ class EtcdctlLeaseTest {
 
     @BeforeAll
     static void startServers() {
-        lattice = CLUSTERS.secure("lattice", new CombinedNodes(new LatticeKind()), 3);
+        lattice = CLUSTERS.secure("lattice", new LatticeKind(), 3);
         etcd = Etcdctl.of(CLUSTERS.secure("etcd", new EtcdKind(false), 1), 0);
     }
 

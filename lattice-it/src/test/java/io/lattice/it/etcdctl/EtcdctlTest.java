@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,9 +29,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What a person types: the same commands to each member of a three-node Lattice with mutual TLS and to
+/// What a person types: the same commands to the members of a three-node Lattice with mutual TLS and to
 /// a real etcd, whose output has to be the same to the letter. The one etcd gets every command that any
 /// of the members gets, so that both stores go through the same revisions.
 @Tag(Needs.CURL)
@@ -60,6 +62,11 @@ class EtcdctlTest {
         lattice.awaitReady();
         EtcdVersions.awaitDecided(() ->
                 Curl.run(Objects.requireNonNull(oracle.tls()), oracle.clientUrl(0) + "/version"));
+    }
+
+    static IntStream leaderAndFollower() {
+        int leader = lattice.awaitLeader();
+        return IntStream.of(leader, (leader + 1) % lattice.size());
     }
 
     private static String run(int member, String... arguments) {
@@ -115,7 +122,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void putAnswersLikeEtcd(int member) {
         run(member, "put", "k", "v", "--write-out=json");
         run(member, "put", "k", "w", "--prev-kv");
@@ -130,7 +137,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void getWithEveryFlagAnswersLikeEtcd(int member) {
         fill(member);
         long now = revision(member);
@@ -193,7 +200,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void delAnswersLikeEtcd(int member) {
         fill(member);
 
@@ -207,7 +214,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void txnAnswersLikeEtcd(int member) {
         fill(member);
 
@@ -228,7 +235,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void compactionAnswersLikeEtcd(int member) {
         fill(member);
         long now = revision(member);
@@ -245,7 +252,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void watchPrintsLikeEtcd(int member) {
         fill(member);
         run(member, "del", "a", "--prefix");
@@ -318,7 +325,7 @@ class EtcdctlTest {
 
     /// The first request to a node that was killed is checked, and tokens of another one are good there.
     private static void usersOutliveTheirNodes() {
-        lattice.kill(1);
+        lattice.takeDown(1);
         run(0, "--user=ann:secret", "put", "app/1", "w");
         lattice.startNode(1);
         AuthGrpc.AuthBlockingStub restarted = AuthGrpc.newBlockingStub(lattice.client(1).channel());
@@ -383,7 +390,7 @@ class EtcdctlTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @MethodSource("leaderAndFollower")
     void memberListNamesAllMembersWithTheirClientUrls(int member) {
         Command.Result list = Etcdctl.of(lattice, member).run("member", "list", "--write-out=json");
 

@@ -1,6 +1,7 @@
 package io.lattice.it.failover;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import java.util.List;
@@ -8,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The failover of `make test`, on three nodes with mutual TLS. Unlike the other faults, it needs no root.
+@OwnProcesses
 class KilledLeaderTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.PutRequest;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A leader that is stopped in order. Elections wait for so long here that none by a timeout is over when the leader has stopped.
 @Tag("faults")
+@OwnProcesses
 class OrderlyStopTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What a node that was killed shows while it starts. Two nodes, so that one alone has no leader.
 @Tag("faults")
+@OwnProcesses
 class RestartTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

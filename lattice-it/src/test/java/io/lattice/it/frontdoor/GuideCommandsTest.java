@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The deployment guide's commands as written: openssl's certificates, curl, etcdctl, and a rotation by renaming.
 @Tag(Needs.CURL)
 @Tag(Needs.GO)
+@Tag("faults")
 class GuideCommandsTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 

@@ -9,6 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Idle connections cost little, and beyond their number more are refused with a line in the log. Floods of HTTP/2
 /// settings and pings, and resets in a loop, are cut off.
 @Tag("faults")
+@OwnProcesses
 class HostileNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

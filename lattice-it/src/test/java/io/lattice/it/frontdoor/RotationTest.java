@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// connect: both authorities are trusted, then certificates and keys are exchanged, then the old authority goes. The nodes
 /// share their files here, but each looks at its own time, so they disagree for seconds in every step.
 @Tag("faults")
+@OwnProcesses
 class RotationTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

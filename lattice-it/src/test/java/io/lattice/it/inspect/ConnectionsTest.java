@@ -117,7 +117,7 @@ class ConnectionsTest {
                     "tenant list --endpoints=%s,%s"
                             .formatted(cluster.endpoints(), other.endpoints()),
                     "found different clusters");
-            cluster.kill(0);
+            cluster.takeDown(0);
             cluster.wipe(0);
             cluster.startNode(0);
             cluster.awaitReady();

@@ -399,12 +399,12 @@ class ConsoleTest {
 
     @Test
     @Order(10)
-    void aKilledNodeIsNamedAndTheLiveListGoesOn() throws IOException {
+    void anAbsentNodeIsNamedAndTheLiveListGoesOn() throws IOException {
         open("changes?prefix=/after/");
         browser.see("No recent changes");
         browser.screenshot(SCREENSHOTS.resolve("empty.png"));
 
-        cluster.kill(0);
+        cluster.takeDown(0);
         Await.until(
                 "the others write again",
                 Duration.ofMinutes(1),
@@ -421,7 +421,7 @@ class ConsoleTest {
     @Test
     @Order(11)
     void withoutAMajorityKeysComeFromTheSurvivorAndAreMarked() throws IOException {
-        cluster.kill(1);
+        cluster.takeDown(1);
 
         open("keys?key=/config/flags");
         browser.see("Possibly stale", "newCheckout", "/registry/");

@@ -65,7 +65,7 @@ class GroupsStatusTest {
                 .doesNotContain("g1", "idle");
         await("top --tenant=acme --seconds=1", 0, "on n1, n2");
 
-        grown.cluster().kill(1);
+        grown.cluster().takeDown(1);
 
         await(
                 "status",
@@ -92,7 +92,7 @@ class GroupsStatusTest {
         lattice("backup now").orThrow();
         await("status", 0, "The cluster is healthy");
 
-        grown.cluster().kill(1);
+        grown.cluster().takeDown(1);
         Path config = grown.cluster().node(1).config();
         Files.writeString(config, Files.readString(config).replace(backup, ""));
         grown.cluster().startNode(1);

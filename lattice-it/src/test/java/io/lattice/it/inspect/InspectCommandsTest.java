@@ -147,19 +147,19 @@ class InspectCommandsTest {
     void statusBeginsWithAVerdictAndWorksWithoutALeader() {
         assertThat(statusOnce(0, "The cluster.*n3 +up +g1")).containsPattern("default +g1");
 
-        cluster.kill(2);
+        cluster.takeDown(2);
         assertThat(statusOnce(1, "PROBLEM: Node n3 [^\n]*One more failure stops group g1"))
                 .contains("Start it again")
                 .containsPattern("n3 +DOWN");
 
-        cluster.kill(1);
+        cluster.takeDown(1);
         assertThat(statusOnce(1, "PROBLEM: Group g1 has no leader"))
                 .contains("Start n2 and n3", "lost-majority.md");
         assertThat(lattice("status", "--user=root:secret").out())
                 .startsWith("PROBLEM: ")
                 .contains("no leader");
 
-        cluster.kill(0);
+        cluster.takeDown(0);
         assertThat(statusOnce(1, "PROBLEM: No endpoint responds"))
                 .contains("the connection has failed");
     }

@@ -3,6 +3,7 @@ package io.lattice.it.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// A lease never ends before its TTL has passed, and a dead or paused leader neither takes from it nor lets it begin anew. All
 /// times are of this process' monotonic clock.
 @Tag("faults")
+@OwnProcesses
 class LeaseFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.watch.WatchRecorder;
@@ -140,8 +139,7 @@ class LeaseServiceTest {
     @ValueSource(ints = {1, 3})
     void noRenewalThatBeginsAfterARevokeIsGrantedAndNoneRevivesTheLease(int nodes)
             throws InterruptedException {
-        TestCluster cluster =
-                CLUSTERS.plain("revokes" + nodes, new CombinedNodes(new LatticeKind()), nodes);
+        TestCluster cluster = CLUSTERS.plain("revokes" + nodes, new LatticeKind(), nodes);
         int overtaken = 0;
         for (long id = 1; id <= REVOKES; id++) {
             LeaseClient client = new LeaseClient(cluster, (int) (id % nodes));

@@ -98,7 +98,7 @@ class CorruptionTest {
                 LIMIT,
                 () ->
                         lattice.process(ODD)
-                                .logText()
+                                .sharedLogText()
                                 .contains("its data of tenant default differs from that of other"),
                 lattice::logTails);
         put(lattice, 0);
@@ -106,7 +106,7 @@ class CorruptionTest {
         assertThatThrownBy(() -> get(lattice, ODD)).hasMessageContaining("UNAVAILABLE: io exc");
 
         // The others' copy is right.
-        lattice.kill(ODD);
+        lattice.takeDown(ODD);
         lattice.wipe(ODD);
         lattice.startNode(ODD);
         lattice.awaitReady(ODD);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
@@ -37,6 +37,7 @@ class LargeRequestsTest {
     private static final int ENVELOPE_BYTES = 40;
 
     @Test
+    @OwnProcesses
     void largeValuesWaitForAllMembersAndSurviveAKillAndALowerLimit() throws IOException {
         TestCluster cluster =
                 CLUSTERS.prepare(
@@ -87,8 +88,8 @@ class LargeRequestsTest {
 
     @Test
     void migrateCopiesWhatTheTargetAllowsAndNamesWhatItDoesNot() {
-        // This kind has the heap that the highest limit needs.
-        TestCluster old = CLUSTERS.plain("old", new CombinedNodes(allowing(32 * MIB)), 1);
+        // This JVM has the heap that the highest limit needs.
+        TestCluster old = CLUSTERS.plain("old", allowing(32 * MIB), 1);
         TestCluster fresh = CLUSTERS.plain("fresh", allowing(MIB / 2), 1);
         ByteString fitting = random(MIB / 2 - ENVELOPE_BYTES);
         ByteString largest = random(32 * MIB - ENVELOPE_BYTES);

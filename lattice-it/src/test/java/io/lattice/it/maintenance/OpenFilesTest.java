@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// A node that may have few files open, and clients that leave connections open.
 @Tag(Needs.UTIL_LINUX)
+@Tag("faults")
 class OpenFilesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

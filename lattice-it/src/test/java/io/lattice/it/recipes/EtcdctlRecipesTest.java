@@ -3,6 +3,7 @@ package io.lattice.it.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// `etcdctl lock`, `elect`, `lease keep-alive` and `watch -i`, whose processes stay: beside each other, ended and killed, with
 /// the leader killed too.
 @Tag("faults")
+@OwnProcesses
 class EtcdctlRecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

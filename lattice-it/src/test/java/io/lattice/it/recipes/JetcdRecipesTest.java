@@ -29,6 +29,7 @@ import io.etcd.jetcd.support.CloseableClient;
 import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -53,6 +54,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// jetcd's clients, those of the services Lock and Election among them, get from Lattice what they get from a real etcd: each
 /// scene is played with both, and what it writes down is compared.
 @Tag(Needs.GO)
+@OwnProcesses
+@Tag("faults")
 class JetcdRecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -385,7 +388,6 @@ class JetcdRecipesTest {
     }
 
     @Test
-    @Tag("faults")
     void aWatchAnElectionAndRenewalsGoOnAfterTheLeaderIsKilled() throws Exception {
         KV kv = lattice.getKVClient();
         List<Long> ttls = new CopyOnWriteArrayList<>();
@@ -434,7 +436,6 @@ class JetcdRecipesTest {
     }
 
     @Test
-    @Tag("faults")
     void aLockPassesOnAfterTheLeaderIsKilled() throws Exception {
         Lock locks = lattice.getLockClient();
         LockResponse held = get(locks.lock(bytes("kept"), grant(lattice, 60)));

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The recipes of etcd's Go client, several processes of each (`scripts/tools/recipes`, which checks on the way what it can
 /// see), while the servers' leader is killed. What the processes have done is checked when they have ended.
 @Tag(Needs.GO)
+@OwnProcesses
+@Tag("faults")
 class RecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -100,7 +103,6 @@ class RecipesTest {
     }
 
     @Test
-    @Tag("faults")
     void countersElectionsAndTransactionsStayRightWhenTheLeaderIsKilled() {
         List<ServerProcess> running = new ArrayList<>();
         for (int i = 1; i <= WORKERS; i++) {

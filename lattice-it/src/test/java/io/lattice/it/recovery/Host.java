@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -115,24 +116,28 @@ final class Host {
         Await.until(
                 process.name() + " prints '" + words + "'",
                 LIMIT,
-                () -> !process.isAlive() || process.logText().contains(words),
+                () -> !process.isAlive() || process.sharedLogText().contains(words),
                 () -> process.logTail(30));
-        assertThat(process.logText()).contains(words);
+        assertThat(process.sharedLogText()).contains(words);
     }
 
-    /// Kills all processes, as a power cut does.
-    void kill() {
-        processes.stream().filter(ServerProcess::isAlive).forEach(ServerProcess::kill);
+    /// Ends all that runs on some hosts, at once. Processes are killed, and embedded nodes are stopped.
+    static void takeDown(Collection<Host> hosts) {
+        ServerProcess.closeAll(hosts.stream().flatMap(host -> host.processes.stream()).toList());
     }
 
-    void loseDisk() {
-        kill();
-        run("rm -rf /var/lib/lattice; mkdir /var/lib/lattice");
+    static void loseDisks(List<Host> hosts) {
+        takeDown(hosts);
+        hosts.forEach(host -> host.run("rm -rf /var/lib/lattice; mkdir /var/lib/lattice"));
     }
 
     private void start() {
         if (service == null || !service.isAlive()) {
-            service = spawn("lattice start --config /etc/lattice/lattice.toml");
+            List<String> command = new ArrayList<>(Tools.lattice());
+            command.addAll(
+                    List.of("start", "--config", machines.map(name, "/etc/lattice/lattice.toml")));
+            service = ServerProcess.embed(name, command, nextLog(START));
+            processes.add(service);
         }
     }
 
@@ -143,10 +148,15 @@ final class Host {
         }
     }
 
-    private ServerProcess spawn(String command) {
+    private Path nextLog(String command) {
         Path log = machines.directory().resolve(name + "-" + processes.size() + ".log");
         note(command + " >" + log.getFileName(), "");
-        processes.add(ServerProcess.start(name, shell("exec " + command), Map.of(), log));
+        return log;
+    }
+
+    private ServerProcess spawn(String command) {
+        processes.add(
+                ServerProcess.start(name, shell("exec " + command), Map.of(), nextLog(command)));
         return processes.getLast();
     }
 
@@ -181,7 +191,7 @@ final class Host {
                 "-eo",
                 "pipefail",
                 "-c",
-                "exec 2>&1\n" + machines.map(name, script));
+                machines.preamble() + machines.map(name, script));
     }
 
     private void note(String script, String output) {

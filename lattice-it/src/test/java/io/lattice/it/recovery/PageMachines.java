@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Launcher;
 import io.lattice.it.cluster.Ports;
+import io.lattice.it.cluster.ShellCommands;
 import io.lattice.it.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ final class PageMachines implements AutoCloseable {
                     "(?<![\\w/])/(var|etc|opt|usr|srv|run|tmp|home|root|mnt|dev(?!/null))\\b|://(?!MAPPED)|systemctl|\\bssh\\b");
 
     private final Path directory;
+    private final ShellCommands commands;
     private final Map<String, Host> hosts = new LinkedHashMap<>();
     private final Map<String, Integer> ports = new HashMap<>();
 
@@ -36,6 +38,12 @@ final class PageMachines implements AutoCloseable {
         this.directory = directory;
         TestCluster.deleteTree(directory);
         Launcher.write(Files.createDirectories(directory.resolve("bin")).resolve("lattice"));
+        commands = new ShellCommands(directory);
+    }
+
+    /// Returns the lines that each script begins with.
+    String preamble() {
+        return "exec 2>&1\n" + commands.preamble();
     }
 
     Path directory() {
@@ -75,7 +83,8 @@ final class PageMachines implements AutoCloseable {
 
     @Override
     public void close() {
-        hosts.values().forEach(Host::kill);
+        commands.close();
+        Host.takeDown(hosts.values());
         hosts.keySet().forEach(name -> TestCluster.deleteTree(directory.resolve(name)));
     }
 }

@@ -274,7 +274,7 @@ class RecoveryPagesTest {
         List<Host> others = group.subList(1, group.size());
         // A linearizable read proves that the survivor has all writes.
         site.check(kept.alone());
-        others.forEach(Host::kill);
+        Host.takeDown(others);
         assertThat(
                         first.until(
                                 manual.open(FIND_GROUP).next("lattice status"),
@@ -297,7 +297,7 @@ class RecoveryPagesTest {
     @Follows(RESTORE_GROUP)
     void restoringTheSecondGroupLeavesTheFirstServing() {
         first.run("lattice backup now");
-        site.g2.forEach(Host::loseDisk);
+        Host.loseDisks(site.g2);
         site.shop.write(first);
 
         restoreGroup("g2", site.g2);
@@ -311,7 +311,7 @@ class RecoveryPagesTest {
     void restoringTheFirstGroupKeepsTheNewerCatalog() {
         first.run("lattice backup now; cp -a s3://bucket/prod/_catalog older-catalog");
         first.run("lattice tenant set acme --requests-per-second 54321");
-        site.g1.forEach(Host::loseDisk);
+        Host.loseDisks(site.g1);
         // The last change of the catalog has not reached the backup.
         first.run("rm -r s3://bucket/prod/_catalog; mv older-catalog s3://bucket/prod/_catalog");
         site.acme.write(site.g2.getFirst().alone());
@@ -360,7 +360,7 @@ class RecoveryPagesTest {
     @Follows({PROMOTE, SWITCH_BACK})
     void promotedStandbyServesUntilProductionIsBack() {
         first.run("lattice backup now");
-        site.g2.forEach(Host::kill);
+        Host.takeDown(site.g2);
         site.stopFollower();
 
         Manual.Section steps = manual.open(PROMOTE);
@@ -403,7 +403,7 @@ class RecoveryPagesTest {
     @Follows(GIVE_UP_GROUP)
     void givingUpAGroupRestoresItsTenantsUnderTheirNames() {
         first.run("lattice backup now");
-        site.g2.forEach(Host::loseDisk);
+        Host.loseDisks(site.g2);
         first.until(manual.open(FIND_GROUP).next("lattice status"), "lost-majority.md");
 
         Manual.Section steps = manual.open(GIVE_UP_GROUP);

@@ -15,14 +15,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A few rounds of `scripts/robustness`, with other faults for each commit. Its command plays them again.
 @Tag("faults")
 class RobustnessTest {
     /// Five rounds share a cluster, and the first of their seeds is a multiple of five.
-    private static final int ROUNDS = 5;
+    private static final int ROUNDS_OF_A_CLUSTER = 5;
 
-    /// Conditions that take too much time or processor capacity from the tests that run alongside.
+    /// These conditions are expensive, so they have rounds of their own.
     private static final String HEAVY =
             "large-store,slow-links,small-heap,rogue-tenant,aged-logs,many-processors,late-bytes,dial-faults";
 
@@ -30,7 +32,18 @@ class RobustnessTest {
 
     @Test
     void clientsSeeEveryPromiseKeptWhateverBefallsTheCluster() throws IOException {
-        play(ROUNDS, "--without=" + HEAVY + ",backup,moves,operator");
+        play(2, "--without=" + HEAVY + ",backup,moves,operator");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "large-store,small-heap",
+                "aged-logs,many-processors",
+                "rogue-tenant,slow-links,late-bytes,dial-faults"
+            })
+    void promisesAreKeptUnderHeavyConditions(String conditions) throws IOException {
+        play(1, "--with=" + conditions, "--without=all", "--nodes=3");
     }
 
     @Test
@@ -62,7 +75,7 @@ class RobustnessTest {
         Path program = directory.resolve("lattice/bin/lattice");
         Files.createDirectories(program.getParent());
         Launcher.write(program);
-        long seed = ROUNDS * CommitSeed.of("");
+        long seed = ROUNDS_OF_A_CLUSTER * CommitSeed.of("");
 
         List<String> command =
                 new ArrayList<>(

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.Http;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Real nodes with a flipped bit in their stores, as clients and operators see them.
 @Tag("faults")
+@OwnProcesses
 class DamagedNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

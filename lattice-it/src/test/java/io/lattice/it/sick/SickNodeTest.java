@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.DiskFaults;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Real nodes of which one is sick, seen by clients that know only that node.
 @Tag("faults")
+@OwnProcesses
 class SickNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -7,6 +7,7 @@ import com.google.gson.JsonParser;
 import io.lattice.it.Clusters;
 import io.lattice.it.Curl;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The audit log of a real node, after real clients with certificates.
 @Tag(Needs.CURL)
 @Tag(Needs.GO)
+@OwnProcesses
+@Tag("faults")
 class AuditedNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

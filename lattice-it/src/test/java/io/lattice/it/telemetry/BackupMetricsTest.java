@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What a real node reports about its backup while that works, fails and is turned off.
+@OwnProcesses
+@Tag("faults")
 class BackupMetricsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -69,7 +72,6 @@ class BackupMetricsTest {
     }
 
     @Test
-    @Tag("faults")
     void aBackupThatStopsShowsFailuresLagAHoldAndThenAGap() throws IOException {
         assertThat(value("restorable")).as("an empty tenant").isOne();
         Etcdctl etcdctl = Etcdctl.of(cluster, 0);

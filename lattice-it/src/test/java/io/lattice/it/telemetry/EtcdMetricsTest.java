@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The metrics that monitors of etcd read move when their events happen.
+@OwnProcesses
+@Tag("faults")
 class EtcdMetricsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -192,7 +195,6 @@ class EtcdMetricsTest {
     }
 
     @Test
-    @Tag("faults")
     void lostPeersAndSnapshotsAreCounted() {
         TestCluster three =
                 CLUSTERS.plain(

@@ -10,6 +10,7 @@ import io.grpc.stub.MetadataUtils;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -35,6 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What three real nodes serve on their metrics ports.
+@OwnProcesses
+@Tag("faults")
 class TelemetryTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

@@ -84,7 +84,7 @@ class AbsentNodesTest {
         assertThat(grown.describe().getNodesList())
                 .extracting(NodeStatus::getId)
                 .containsExactly("n1", "n2", "n3");
-        cluster.kill(0);
+        cluster.takeDown(0);
         grown.await("n2 and n3 serve g1", () -> grown.get(1, "default", "k").equals("v"));
         cluster.close();
     }

@@ -72,7 +72,7 @@ class ClusterLivesTest {
     private static void awaitLog(GrownCluster cluster, int node, String text) {
         cluster.await(
                 "the log says " + text,
-                () -> cluster.cluster().process(node).logText().contains(text));
+                () -> cluster.cluster().process(node).sharedLogText().contains(text));
     }
 
     private void rebuildAsAdvised() {
@@ -115,7 +115,7 @@ class ClusterLivesTest {
                 .containsExactly(true, false);
         assertThat(grown.get(0, "acme", "key")).isEqualTo("original");
 
-        drill.killAll();
+        drill.takeAllDown();
         drill.wipe(0);
         restore(data(drill, 0), "--single-group");
         drill.startNode(0);
@@ -131,7 +131,7 @@ class ClusterLivesTest {
         start("whole");
         grown.put(0, "default", "key", "first");
         grown.lattice("backup", "now").orThrow();
-        nodes.killAll();
+        nodes.takeAllDown();
         nodes.wipe(0);
 
         restore(data(nodes, 0), "--at=now");
@@ -145,7 +145,7 @@ class ClusterLivesTest {
         start("cloned");
         GrownCluster copy = prepare("clone", LatticeKind.growing(1, ""));
         TestCluster drill = copy.cluster();
-        nodes.killAll();
+        nodes.takeAllDown();
         for (String name : List.of("data", "wal")) {
             Command.run(
                             GrownCluster.LIMIT,
@@ -159,9 +159,9 @@ class ClusterLivesTest {
         nodes.startAll();
         drill.startNode(0);
         awaitLog(copy, 0, "a copy of those of the running node n1");
-        drill.kill(0);
+        drill.takeDown(0);
 
-        nodes.kill(1);
+        nodes.takeDown(1);
         restore(data(drill, 1), "--group=g2");
         Path config = drill.node(1).config();
         Files.writeString(
@@ -181,7 +181,7 @@ class ClusterLivesTest {
         restore(earlier, "--group=g1");
         grown.createTenant("later", "g2");
         grown.put(1, "later", "key", "kept");
-        nodes.kill(0);
+        nodes.takeDown(0);
         nodes.wipe(0);
         Files.move(earlier, data(nodes, 0));
         nodes.startNode(0);
@@ -204,13 +204,13 @@ class ClusterLivesTest {
     @Test
     void survivorsFollowARestoredFirstGroupButNotAnEmptyOne() {
         start("emptied");
-        nodes.kill(0);
+        nodes.takeDown(0);
         nodes.wipe(0);
         restore(data(nodes, 0), "--group=g1");
         nodes.startNode(0);
         awaitValue(grown, 0, "acme", "original");
 
-        nodes.killAll();
+        nodes.takeAllDown();
         nodes.wipe(0);
         nodes.startNode(0);
         nodes.startNode(1);
@@ -233,7 +233,7 @@ class ClusterLivesTest {
         grown.move("mover", "g2");
         grown.put(1, "mover", "key", "after");
 
-        nodes.kill(0);
+        nodes.takeDown(0);
         nodes.wipe(0);
         Files.move(earlier, data(nodes, 0));
         nodes.startNode(0);

@@ -90,7 +90,7 @@ class ControlPlaneAccessTest {
 
     private void aMemberThatMissesARevocationIsFencedOff() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            cluster.kill(2);
+            cluster.takeDown(2);
             configure(2, manifest.etcd().clientUrl(0), "http://127.0.0.1:" + silent.getLocalPort());
             cluster.startNode(2);
             grown.await("the member serves by its copy", () -> revoked.get(2).equals("before"));
@@ -100,7 +100,7 @@ class ControlPlaneAccessTest {
 
             assertThatThrownBy(() -> revoked.put(2, "stolen")).hasMessageContaining("UNAVAILABLE");
             assertThat(revoked.get(2)).isEqualTo("UNAVAILABLE");
-            cluster.kill(2);
+            cluster.takeDown(2);
         }
         grown.await("the others serve", () -> kept.get(1).equals("after"));
         operator.lattice("cluster close --admin=operator,client").orThrow();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NamespaceNetwork;
@@ -116,14 +117,14 @@ class GroupRecoveryTest {
     private Path image(int node) {
         Path directory = cluster.node(node).directory();
         Path image = directory.resolveSibling("image");
-        cluster.kill(node);
+        cluster.takeDown(node);
         copy(directory, image);
         restart(node);
         return image;
     }
 
     private void putBack(int node, Path image) {
-        cluster.kill(node);
+        cluster.takeDown(node);
         cluster.wipe(node);
         copy(image, cluster.node(node).directory());
     }
@@ -188,7 +189,7 @@ class GroupRecoveryTest {
         create("reused", "g2", "new");
 
         // No copy of the later catalog is left, so only the log of g2 knows better.
-        cluster.kill(1);
+        cluster.takeDown(1);
         Files.delete(cluster.node(1).directory().resolve("data/CATALOG"));
         putBack(0, image);
         cluster.startAll();
@@ -221,7 +222,7 @@ class GroupRecoveryTest {
         lattice("backup now").orThrow();
         assertThat(lattice("group remove g2 --lost --yes").err()).contains("has a majority");
 
-        cluster.kill(1);
+        cluster.takeDown(1);
         assertThat(lattice("group remove g2").err()).contains("acme", "--lost");
         assertThat(lattice("group remove g2 --lost --yes").orThrow().out())
                 .contains("tenant acme has lost its data");
@@ -238,7 +239,7 @@ class GroupRecoveryTest {
         restart(1);
         awaitValue(1, "acme", "later");
         lattice("group set g2 --nodes n2").orThrow();
-        cluster.kill(2);
+        cluster.takeDown(2);
         awaitValue(1, "acme", "later");
         assertThat(lattice("node remove n3").orThrow().out()).contains("is removed");
         lattice("node remove n3").orThrow();
@@ -288,7 +289,7 @@ class GroupRecoveryTest {
         grown.put(0, "default", "k", "fresh");
         lattice("backup now --tenant _catalog").orThrow();
         assertThat(lattice("backup now --tenant default").err()).contains("restore group g1");
-        cluster.kill(0);
+        cluster.takeDown(0);
         cluster.wipe(0);
         restoreFirstGroup(cluster.node(0).directory());
         restart(0);
@@ -301,7 +302,7 @@ class GroupRecoveryTest {
         cluster = grown.cluster();
         grown.createGroup("g2", 0, 1, 2);
         create("acme", "g2", "kept");
-        cluster.kill(2);
+        cluster.takeDown(2);
         cluster.wipe(2);
         cluster.startNode(2);
 
@@ -310,13 +311,13 @@ class GroupRecoveryTest {
         grown.await(
                 "the emptied node is ready",
                 () -> Command.run(GrownCluster.LIMIT, probe).exit() == 0);
-        cluster.kill(1);
+        cluster.takeDown(1);
 
         awaitValue(0, "acme", "kept");
     }
 
     private void emptyFirstGroup() {
-        cluster.kill(0);
+        cluster.takeDown(0);
         cluster.wipe(0);
         cluster.startNode(0);
         cluster.awaitReady(0);
@@ -352,14 +353,14 @@ class GroupRecoveryTest {
         grown.move("default", "g2");
         grown.put(0, "default", "k", "new");
 
-        cluster.killAll();
+        cluster.takeAllDown();
         cluster.startNode(0);
         awaitValue(0, "stayed", "old");
 
         putBack(0, image);
         cluster.startNode(0);
         awaitStatus("lattice group remove g2 --lost");
-        cluster.kill(0);
+        cluster.takeDown(0);
         cluster.startNode(0);
         awaitStatus("lattice group remove g2 --lost");
         assertThatThrownBy(() -> grown.put(0, "default", "k", "lost"))
@@ -378,6 +379,7 @@ class GroupRecoveryTest {
     }
 
     @Test
+    @OwnProcesses(nodes = 1)
     void aGroupThatIsCutOffDuringMovesIsGivenUpAndLearnsThatFromAnyNode() {
         start("cut-off", 3);
         create("inside", "g2", "saved");
@@ -394,7 +396,7 @@ class GroupRecoveryTest {
         // Ratis ends a node that was paused for a minute, so the restores come later.
         String removal = lattice("group remove g2 --lost --yes").orThrow().out();
         awaitStatus("Node n2 was in the removed group g2");
-        cluster.kill(0);
+        cluster.takeDown(0);
         cluster.resume(1);
         grown.await(
                 "n2 drops the group",
@@ -445,7 +447,7 @@ class GroupRecoveryTest {
         identities.forEach((name, identity) ->
                 text.append(
                         "[tenants.tenant.%s]\nidentities = [\"%s\"]\n".formatted(name, identity)));
-        cluster.kill(0);
+        cluster.takeDown(0);
         Files.writeString(cluster.node(0).config(), text);
         restart(0);
     }
@@ -509,7 +511,7 @@ class GroupRecoveryTest {
         lattice("node remove n2 --to n1").orThrow();
         grown.await("n2 is removed", () -> members.memberRemove(remove).hasHeader());
 
-        cluster.kill(2);
+        cluster.takeDown(2);
         grown.await("g2 has no majority", () -> !grown.describe().getGroups(1).getReady());
         URI readyz = URI.create(cluster.clientUrl(0) + "/readyz");
         grown.await(

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
@@ -54,6 +55,7 @@ class GrowingClusterTest {
     }
 
     @Test
+    @OwnProcesses
     void aMoveSurvivesTheLossOfEitherLeaderAndANodeIsEmptied() {
         GrownCluster grown = GrownCluster.start(CLUSTERS, "kills", 1, 5, "");
         TestCluster cluster = grown.cluster();
@@ -98,6 +100,7 @@ class GrowingClusterTest {
     }
 
     @Test
+    @OwnProcesses(nodes = 1)
     void aCancelledMoveLeavesTheTenantAndItsCopyIsErased() {
         GrownCluster grown = GrownCluster.start(CLUSTERS, "cancel", 1, 2, "");
         grown.createGroup("g2", 1);
@@ -258,7 +261,7 @@ class GrowingClusterTest {
         grown.move("acme", "g2");
         grown.lattice("backup", "now").orThrow();
 
-        cluster.killAll();
+        cluster.takeAllDown();
         for (int node = 0; node < 2; node++) {
             cluster.wipe(node);
             List<String> restore = new ArrayList<>(Tools.lattice());

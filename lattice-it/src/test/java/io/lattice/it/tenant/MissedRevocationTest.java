@@ -41,14 +41,14 @@ class MissedRevocationTest {
         revoked.put(relaying, "secret");
         grown.await("the member knows the tenant", () -> revoked.get(member).equals("secret"));
 
-        cluster.kill(member);
-        cluster.kill(relaying);
+        cluster.takeDown(member);
+        cluster.takeDown(relaying);
         Command.Result untold = operator.lattice("tenant set acme --identity=kept");
         assertThat(untold.exit()).isEqualTo(1);
         assertThat(untold.err())
                 .contains(cluster.node(member).name(), "group g2 could not record it");
         grown.await("a member knows the change", () -> revoked.get(1).equals(DENIED));
-        cluster.kill(0);
+        cluster.takeDown(0);
         cluster.startNode(member);
         cluster.startNode(relaying);
 
@@ -78,7 +78,7 @@ class MissedRevocationTest {
         Certified former = Certified.issue(grown, "former");
         former.put(0, "secret");
 
-        cluster.killAll();
+        cluster.takeAllDown();
         cluster.wipe(2);
         for (int node = 0; node < cluster.size(); node++) {
             cluster.tls()

@@ -11,7 +11,6 @@ import io.lattice.it.Http;
 import io.lattice.it.Needs;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
@@ -170,8 +169,7 @@ class SpaceQuotaTest {
 
     @Test
     void alarmIsOneTenantsAndEndsByItselfIfThePolicySaysSo() {
-        TestCluster lattice =
-                CLUSTERS.plain("healing", new CombinedNodes(new LatticeKind(TENANTS)), 3);
+        TestCluster lattice = CLUSTERS.plain("healing", new LatticeKind(TENANTS), 3);
         Channel healing = TenantChannels.of(lattice, 0, "healing");
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(healing);
 

@@ -251,14 +251,14 @@ class TenantCommandsTest {
         grown.put(1, "steady", "k", "v");
         TestCluster cluster = grown.cluster();
 
-        cluster.kill(1);
+        cluster.takeDown(1);
         assertRefused(
                 () -> grown.startMove("old", "g2"),
                 Status.Code.FAILED_PRECONDITION,
                 "group g2 does not respond");
         assertThat(grown.show("old").getDocument().getMoveTo()).isEmpty();
-        cluster.kill(0);
-        cluster.kill(2);
+        cluster.takeDown(0);
+        cluster.takeDown(2);
         cluster.startNode(1);
         cluster.startNode(2);
 
@@ -267,7 +267,7 @@ class TenantCommandsTest {
         cluster.awaitReady();
         grown.await("n1 reaches g2", () -> grown.get(0, "steady", "k").equals("v"));
         erase("steady");
-        assertThat(cluster.process(2).logText()).doesNotContain(" ERROR ");
+        assertThat(cluster.process(2).sharedLogText()).doesNotContain(" ERROR ");
     }
 
     @Test

@@ -6,7 +6,6 @@ import com.google.protobuf.Message;
 import io.lattice.it.Clusters;
 import io.lattice.it.CommitSeed;
 import io.lattice.it.GrownCluster;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TenantChannels;
@@ -54,10 +53,7 @@ class TenantDifferentialTest {
     @Test
     void eachTenantIsAnEtcdOfItsOwn() {
         TestCluster lattice =
-                CLUSTERS.plain(
-                        "lattice",
-                        new CombinedNodes(new LatticeKind("[tenants.tenant.acme]\n")),
-                        3);
+                CLUSTERS.plain("lattice", new LatticeKind("[tenants.tenant.acme]\n"), 3);
 
         CompletableFuture<Coverage> acme =
                 CompletableFuture.supplyAsync(

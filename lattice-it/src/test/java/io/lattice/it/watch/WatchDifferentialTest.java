@@ -7,7 +7,6 @@ import io.lattice.it.Clusters;
 import io.lattice.it.CommitSeed;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Await;
-import io.lattice.it.cluster.CombinedNodes;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -86,13 +85,13 @@ class WatchDifferentialTest {
     @Test
     @Tag("faults")
     void watchersOfOneNodeAreToldWhatEtcdTells() {
-        run(CLUSTERS.plain("lattice-1", new CombinedNodes(new LatticeKind()), 1));
+        run(CLUSTERS.plain("lattice-1", new LatticeKind(), 1));
     }
 
     @Test
     @Tag("faults")
     void watchersOfThreeNodesAreToldWhatEtcdTells() {
-        run(CLUSTERS.plain("lattice-3", new CombinedNodes(new LatticeKind()), 3));
+        run(CLUSTERS.plain("lattice-3", new LatticeKind(), 3));
     }
 
     /// The second node is in no group, so it relays its streams to the first.

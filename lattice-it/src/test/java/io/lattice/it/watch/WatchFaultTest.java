@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NamespaceNetwork;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// There are streams of everything, and ones with several ranges, filters, fragments and previous records, resumed
 /// behind what came last or behind the last notification.
 @Tag("faults")
+@OwnProcesses
 class WatchFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

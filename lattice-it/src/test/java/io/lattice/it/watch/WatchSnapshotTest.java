@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// A follower that was away for so long that it needs a snapshot has never applied what its watchers have to be told: it comes
 /// from the history in the snapshot.
 @Tag("faults")
+@OwnProcesses
 class WatchSnapshotTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
