@@ -39,24 +39,7 @@ fuzz: ## any bytes for all that reads bytes from outside (ARGS="--for 10m json c
 
 lint: ## formatting, Error Prone, NullAway, shellcheck, ruff, mypy, Biome, the launcher, systemd unit, Dockerfile, Helm chart, actionlint
 	@scripts/install-lint-needs
-	@echo "==> checking the format"
-	@scripts/mvn -q spotless:check
-	@echo "==> compiling with Error Prone and NullAway as errors"
-	@# Classes that were compiled without the analysis would count as up to date.
-	@rm -rf lattice-*/target/classes
-	@scripts/mvn -q test-compile
-	@echo "==> checking the shell scripts"
-	@scripts/lint-shell
-	@echo "==> checking the Python files"
-	@scripts/lint-python
-	@echo "==> checking the console's page"
-	@.tools/biome/bin/biome ci --error-on-warnings lattice-cli/src/main/resources
-	@echo "==> checking the systemd unit and the Dockerfile"
-	@scripts/lint-packaging
-	@echo "==> checking the Helm chart"
-	@scripts/lint-chart
-	@echo "==> checking the workflows and the steps of a release"
-	@scripts/lint-release
+	@scripts/lint-all
 	@echo "lint: no complaints"
 
 outdated: ## name the libraries, Go modules and the JDK that have newer releases

@@ -79,6 +79,7 @@
     <forkCount>3</forkCount>
     <!-- The same on every machine, and the longest classes aren't the last ones. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
+    <lattice.forks>4</lattice.forks>
     <!-- RocksDB and netty load native code; netty and protobuf use Unsafe. The server runs with the same flags. -->
     <lattice.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError</lattice.jvm.flags>
     <!-- Tests are over before the second compiler pays off. The serial collector would hold up the nodes in a test

@@ -224,8 +224,8 @@
                     <dependency>io.lattice:lattice-gateway:test-jar</dependency>
                     <dependency>io.lattice:lattice-server:test-jar</dependency>
                   </dependenciesToScan>
-                  <!-- Tests that wait leave the processors to others. -->
-                  <forkCount>6</forkCount>
+                  <!-- Each fork loads and compiles the classes again, so only tests that wait gain from more of them. -->
+                  <forkCount>${lattice.forks}</forkCount>
                   <!-- Mixed, and the same each time. -->
                   <runOrder>random</runOrder>
                   <runOrderRandomSeed>1</runOrderRandomSeed>

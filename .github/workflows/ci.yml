@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Together, these jobs run what `.ci/run --all` runs.
+        # Together, these jobs run what `.ci/run` runs.
         command:
           - make lint test
           - make test-faults ARGS=core

@@ -36,7 +36,7 @@ import org.jspecify.annotations.NullMarked;
         packages = "io.lattice",
         importOptions = {
             ImportOption.DoNotIncludeTests.class,
-            ArchitectureTest.NoJarsOfTests.class
+            ArchitectureTest.WrittenProductCode.class
         })
 class ArchitectureTest {
     private static final String PROTO = "io.lattice.proto..";
@@ -129,15 +129,6 @@ class ArchitectureTest {
                     .dependOnClassesThat()
                     .resideInAnyPackage(RAFT, GATEWAY, SERVER, STATE_MACHINE)
                     .allowEmptyShould(true);
-
-    @ArchTest
-    static final ArchRule MESSAGES_DEPEND_ON_NOTHING_OF_OURS =
-            noClasses()
-                    .that()
-                    .resideInAPackage(PROTO)
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAnyPackage(STATE_MACHINE, CONTROL_PLANE, RAFT, GATEWAY, SERVER);
 
     @ArchTest
     static final ArchRule ROCKSDB_IS_SEEN_IN_STORAGE_ONLY =
@@ -433,7 +424,6 @@ class ArchitectureTest {
     static void theRulesSeeEveryModule(JavaClasses classes) {
         for (String module :
                 List.of(
-                        "io.lattice.proto.command",
                         "io.lattice.statemachine.storage",
                         "io.lattice.statemachine.raft",
                         "io.lattice.raft",
@@ -443,11 +433,11 @@ class ArchitectureTest {
         }
     }
 
-    /// Which are there when all tests are run.
-    static final class NoJarsOfTests implements ImportOption {
+    /// Leaves out the jars of tests, and the generated messages, whose module depends on no other.
+    static final class WrittenProductCode implements ImportOption {
         @Override
         public boolean includes(Location location) {
-            return !location.contains("-tests.jar");
+            return !location.contains("-tests.jar") && !location.contains("/io/lattice/proto/");
         }
     }
 

@@ -79,7 +79,7 @@ final class CommandRulesTest {
         List<String> examples = HelpPages.examples(command);
 
         assertThat(examples).isNotEmpty().map(CommandRulesTest::parse).containsOnly(command);
-        assertThat(run(command.qualifiedName().replaceFirst("lattice", "help")).out())
+        assertThat(run(command.qualifiedName() + " --help").out())
                 .startsWith("Usage: " + command.qualifiedName())
                 .contains("Examples:", examples.getFirst());
     }
@@ -126,6 +126,13 @@ final class CommandRulesTest {
                 .hasLineCount(1)
                 .contains("--pasword", command.qualifiedName() + " --help")
                 .doesNotContain("hunter2");
+    }
+
+    @Test
+    void theCommandHelpPrintsTheSamePagesAsTheOption() {
+        for (String command : List.of("start", "status", "tenant create", "snapshot restore")) {
+            assertThat(run("help " + command)).isEqualTo(run(command + " --help"));
+        }
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// `bin/lattice` and `bin/etcd` with the options of the distribution, on this Java runtime. They
 /// run without a `PATH`.
+@Tag("faults")
 class LauncherTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final Path JAVA = Path.of(System.getProperty("java.home"));

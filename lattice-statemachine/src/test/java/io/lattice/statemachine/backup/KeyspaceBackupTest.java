@@ -13,6 +13,7 @@ import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.ModelRequests;
 import io.lattice.statemachine.apply.StateStore;
@@ -36,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,8 +51,7 @@ class KeyspaceBackupTest {
     @TempDir Path root;
 
     static LongStream seeds() {
-        Long single = Long.getLong("backup.seed");
-        return single != null ? LongStream.of(single) : LongStream.range(0, 12);
+        return Seeds.ofModel(12);
     }
 
     /// A snapshot of a store, with its digest.
@@ -128,6 +129,7 @@ class KeyspaceBackupTest {
 
     /// Compactions, deletions that are written bit by bit, and leases included. What came back goes on like the original.
     @ParameterizedTest(name = "seed {0}")
+    @Tag(Seeds.MODEL)
     @MethodSource("seeds")
     void aRestoredKeyspaceIsTheSameAndGoesOnTheSame(long seed) throws IOException {
         Random random = new Random(seed);

@@ -3,14 +3,17 @@ package io.lattice.statemachine.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.statemachine.Seeds;
 import io.lattice.statemachine.mvcc.KeyRange;
 import io.lattice.statemachine.storage.KeyCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// The index against a list that is searched from end to end.
 class RangeIndexTest {
@@ -18,8 +21,13 @@ class RangeIndexTest {
 
     private record Entry(KeyRange range, Integer value) {}
 
+    static LongStream seeds() {
+        return Seeds.ofModel(8);
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag(Seeds.MODEL)
+    @MethodSource("seeds")
     void findsWhatASearchOfAllFinds(long seed) {
         Random random = new Random(seed);
         RangeIndex<Integer> index = new RangeIndex<>();
