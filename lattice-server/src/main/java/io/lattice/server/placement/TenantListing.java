@@ -67,7 +67,7 @@ public final class TenantListing {
                             tenant.group(),
                             Route.of(tenant),
                             NameSurvey.of(names.get(i), groups, i));
-            TenantProblem problem = where.problem();
+            TenantProblem problem = where.problemOrDelay();
             if (problem == null || !tenant.stay().moveTo().isEmpty()) {
                 continue;
             }

@@ -121,6 +121,19 @@ record Whereabouts(String group, Route route, NameSurvey found) {
                         .formatted(found.name()));
     }
 
+    /// Returns the [#problem], or else says that the tenant waits for its restored group. That needs no
+    /// repair, but the cluster is not healthy yet.
+    @Nullable TenantProblem problemOrDelay() {
+        TenantProblem problem = problem();
+        if (problem != null || !isInPlace() || route.leadsTo(found.residence(group))) {
+            return problem;
+        }
+        return problem(
+                "was restored, and serves no clients yet",
+                "It begins to serve a few seconds after all members of group %s have started."
+                        .formatted(group));
+    }
+
     private @Nullable TenantProblem surplus() {
         return copies().stream()
                 .filter(copy -> !copy.getGroup().equals(group))
