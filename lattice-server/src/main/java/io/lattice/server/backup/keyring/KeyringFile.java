@@ -101,10 +101,16 @@ public final class KeyringFile {
         if (Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
             return file.toAbsolutePath();
         }
-        if (!Files.isRegularFile(file)) {
+        Path target;
+        try {
+            target = file.toRealPath();
+        } catch (IOException e) {
+            throw failure("write", file, e);
+        }
+        if (!Files.isRegularFile(target)) {
             throw new IOException("cannot write keyring %s: Not a regular file".formatted(file));
         }
-        return file.toRealPath();
+        return target;
     }
 
     /// Keeps a keyring readable for the node's user when root changes it.

@@ -70,7 +70,8 @@ class KeyringFileTest {
     }
 
     @Test
-    void namesWhyAPathCannotBeUsed() {
+    void namesWhyAPathCannotBeUsed() throws IOException {
+        Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
         Path missing = directory.resolve("missing/keyring");
 
         assertThatThrownBy(() -> KeyringFile.read(missing))
@@ -79,5 +80,7 @@ class KeyringFileTest {
                 .hasMessage("cannot write keyring %s: No such file or directory", missing);
         assertThatThrownBy(() -> KeyringFile.addKey(directory))
                 .hasMessage("cannot write keyring %s: Not a regular file", directory);
+        assertThatThrownBy(() -> KeyringFile.addKey(loop.resolve("keyring")))
+                .hasMessageContainingAll("cannot write keyring", "Too many levels");
     }
 }
