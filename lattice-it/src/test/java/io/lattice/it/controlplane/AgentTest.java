@@ -22,6 +22,7 @@ import io.lattice.gateway.security.SwappableTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -188,6 +189,7 @@ class AgentTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"etcd", "lattice"})
+    @OwnProcesses
     void agesWhileTheControlPlaneIsStoppedAndIsFreshWhenItIsBack(String name) throws Exception {
         TestCluster cp = CLUSTERS.plain("stops-" + name, kind(name), 1);
         put(cp, "groups/g1", GROUP, "tenants/a", tenant(1, 1));

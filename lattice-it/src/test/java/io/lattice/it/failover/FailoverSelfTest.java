@@ -3,6 +3,7 @@ package io.lattice.it.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -83,6 +84,7 @@ class FailoverSelfTest {
     }
 
     @Test
+    @OwnProcesses
     void aLieToOneTenantOfSeveralIsFoundThere() throws IOException {
         TestCluster cluster =
                 CLUSTERS.plain(
