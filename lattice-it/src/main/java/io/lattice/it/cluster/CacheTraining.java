@@ -55,7 +55,15 @@ final class CacheTraining {
         cluster.embed(_ -> true);
         cluster.startAll();
         for (int i = 0; i < cluster.size(); i++) {
-            cluster.client(i).grantWithKeys(i + 1, LIMIT.toSeconds(), "trained/", 1);
+            NodeClient client = cluster.client(i);
+            Await.until(
+                    "the node takes writes",
+                    LIMIT,
+                    () -> {
+                        client.grantWithKeys(
+                                System.currentTimeMillis(), LIMIT.toSeconds(), "trained/", 1);
+                        return true;
+                    });
         }
         TestCertificates tls = Objects.requireNonNull(cluster.tls());
         List<String> connection =

@@ -8,6 +8,7 @@ import io.lattice.it.Clusters;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.GivenHeap;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.TestCluster;
@@ -88,8 +89,8 @@ class LargeRequestsTest {
 
     @Test
     void migrateCopiesWhatTheTargetAllowsAndNamesWhatItDoesNot() {
-        // This JVM has the heap that the highest limit needs.
-        TestCluster old = CLUSTERS.plain("old", allowing(32 * MIB), 1);
+        // The highest limit needs this heap.
+        TestCluster old = CLUSTERS.plain("old", new GivenHeap(1024, allowing(32 * MIB)), 1);
         TestCluster fresh = CLUSTERS.plain("fresh", allowing(MIB / 2), 1);
         ByteString fitting = random(MIB / 2 - ENVELOPE_BYTES);
         ByteString largest = random(32 * MIB - ENVELOPE_BYTES);

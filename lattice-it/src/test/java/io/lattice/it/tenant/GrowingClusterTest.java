@@ -243,6 +243,7 @@ class GrowingClusterTest {
     }
 
     @Test
+    @OwnProcesses
     void aClusterThatHasLostEveryDiskIsRestoredWithItsCatalog() {
         Path backup = CLUSTERS.directory("lost-backup");
         GrownCluster grown =
@@ -261,7 +262,7 @@ class GrowingClusterTest {
         grown.move("acme", "g2");
         grown.lattice("backup", "now").orThrow();
 
-        cluster.takeAllDown();
+        cluster.killAll();
         for (int node = 0; node < 2; node++) {
             cluster.wipe(node);
             List<String> restore = new ArrayList<>(Tools.lattice());

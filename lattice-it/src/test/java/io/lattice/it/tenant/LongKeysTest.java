@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
+import io.lattice.it.cluster.GivenHeap;
 import io.lattice.it.cluster.LatticeKind;
-import io.lattice.it.cluster.SmallHeap;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
@@ -25,7 +25,7 @@ class LongKeysTest {
 
     @Test
     void leasesWithOneLongKeyEachDoNotFillTheHeap() {
-        TestCluster cluster = CLUSTERS.plain("small", new SmallHeap(new LatticeKind()), 1);
+        TestCluster cluster = CLUSTERS.plain("small", new GivenHeap(128, new LatticeKind()), 1);
         var leases = LeaseGrpc.newBlockingStub(cluster.client(0).channel());
         for (int id = 1; id <= LEASES; id++) {
             leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(3_600).build());

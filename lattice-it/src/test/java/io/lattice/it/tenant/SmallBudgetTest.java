@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.GivenHeap;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.ServerKind;
 import io.lattice.it.cluster.ServerProcess;
-import io.lattice.it.cluster.SmallHeap;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -38,7 +38,7 @@ class SmallBudgetTest {
     @Test
     void aNodeStartsWithASegmentThatIsLargerThanItsHeap() {
         LatticeKind lattice = new LatticeKind("[raft]\nsegment_size_bytes = 268435456\n");
-        TestCluster cluster = CLUSTERS.plain("segment", new SmallHeap(lattice), 1);
+        TestCluster cluster = CLUSTERS.plain("segment", new GivenHeap(128, lattice), 1);
         PutRequest put =
                 PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))

@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.lattice.it.Clusters;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Watches at their limits: as many as a stream may have, a client that asks and never reads, a revision that is as large as a lease makes
 /// it, and streams without a watcher.
 @Tag("faults")
+@OwnProcesses
 class WatchLimitsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 

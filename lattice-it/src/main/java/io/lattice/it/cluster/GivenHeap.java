@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Starts Lattice with a heap of 128 MiB.
-public record SmallHeap(LatticeKind lattice) implements ServerKind {
+/// Starts Lattice with another heap than the usual 512 MiB.
+public record GivenHeap(int mebibytes, LatticeKind lattice) implements ServerKind {
     @Override
     public void prepare(NodeSpec node, Layout layout) {
         lattice.prepare(node, layout);
@@ -20,7 +20,7 @@ public record SmallHeap(LatticeKind lattice) implements ServerKind {
     public Map<String, String> environment(NodeSpec node) {
         Map<String, String> environment = new HashMap<>(lattice.environment(node));
         // This variable overrides the options on the command line.
-        environment.put("_JAVA_OPTIONS", "-Xmx128m");
+        environment.put("_JAVA_OPTIONS", "-Xmx" + mebibytes + "m");
         return environment;
     }
 }
