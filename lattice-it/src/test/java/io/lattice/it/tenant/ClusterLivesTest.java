@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
@@ -175,6 +176,7 @@ class ClusterLivesTest {
     }
 
     @Test
+    @OwnProcesses(nodes = 0)
     void survivorsTakeAnOlderCatalogThatTheOperatorKeeps() throws IOException {
         start("kept");
         Path earlier = CLUSTERS.directory("kept-earlier");
@@ -202,6 +204,7 @@ class ClusterLivesTest {
     }
 
     @Test
+    @OwnProcesses(nodes = 1)
     void survivorsFollowARestoredFirstGroupButNotAnEmptyOne() {
         start("emptied");
         nodes.takeDown(0);
@@ -223,6 +226,7 @@ class ClusterLivesTest {
     }
 
     @Test
+    @OwnProcesses(nodes = 0)
     void aFirstGroupFromBeforeAMoveDoesNotServeItsOldCopy() throws IOException {
         start("moved");
         grown.createTenant("mover", "g1");

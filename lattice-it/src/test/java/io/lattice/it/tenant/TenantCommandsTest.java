@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.Needs;
+import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdminGrpc;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The commands for tenants, nodes and groups on real nodes without a control plane: n1 is the
 /// first group, and n2 and n3 have joined.
+@OwnProcesses(nodes = 2)
 class TenantCommandsTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -267,7 +269,7 @@ class TenantCommandsTest {
         cluster.awaitReady();
         grown.await("n1 reaches g2", () -> grown.get(0, "steady", "k").equals("v"));
         erase("steady");
-        assertThat(cluster.process(2).sharedLogText()).doesNotContain(" ERROR ");
+        assertThat(cluster.process(2).logText()).doesNotContain(" ERROR ");
     }
 
     @Test
