@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.FieldSource;
 
 /// A few rounds of `scripts/robustness`, with other faults for each commit. Its command plays them again.
 @Tag("faults")
@@ -25,8 +25,13 @@ class RobustnessTest {
     private static final int ROUNDS_OF_A_CLUSTER = 5;
 
     /// These conditions are expensive, so they have rounds of their own.
-    private static final String HEAVY =
-            "large-store,slow-links,small-heap,rogue-tenant,aged-logs,many-processors,late-bytes,dial-faults";
+    private static final List<String> HEAVY_ROUNDS =
+            List.of(
+                    "large-store,small-heap",
+                    "aged-logs,many-processors",
+                    "rogue-tenant,slow-links,late-bytes,dial-faults");
+
+    private static final String HEAVY = String.join(",", HEAVY_ROUNDS);
 
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
@@ -36,12 +41,7 @@ class RobustnessTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "large-store,small-heap",
-                "aged-logs,many-processors",
-                "rogue-tenant,slow-links,late-bytes,dial-faults"
-            })
+    @FieldSource("HEAVY_ROUNDS")
     void promisesAreKeptUnderHeavyConditions(String conditions) throws IOException {
         play(1, "--with=" + conditions, "--without=all", "--nodes=3");
     }
