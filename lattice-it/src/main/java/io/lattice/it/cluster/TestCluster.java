@@ -1,6 +1,7 @@
 package io.lattice.it.cluster;
 
 import io.grpc.StatusRuntimeException;
+import io.lattice.proto.etcdserverpb.MoveLeaderRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -190,6 +191,31 @@ public final class TestCluster implements AutoCloseable {
     /// Sends SIGKILL.
     public void kill(int index) {
         process(index).kill();
+    }
+
+    /// Moves the leadership to a node. A test that harms the leader then needs a process only for that node.
+    ///
+    /// @return the given index
+    public int makeLeader(int index) {
+        Await.until(
+                node(index).name() + " leads",
+                READY_LIMIT,
+                () -> {
+                    int leader = leaderOrMinus1();
+                    if (leader >= 0 && leader != index) {
+                        long id = client(index).statusProbe().getHeader().getMemberId();
+                        var _ =
+                                client(leader)
+                                        .maintenance(10)
+                                        .moveLeader(
+                                                MoveLeaderRequest.newBuilder()
+                                                        .setTargetID(id)
+                                                        .build());
+                    }
+                    return leader == index;
+                },
+                this::logTails);
+        return index;
     }
 
     /// Kills the leader and waits for another one.

@@ -49,7 +49,7 @@ class FollowedReleasesTest {
     @TempDir Path folder;
 
     @Test
-    @OwnProcesses
+    @OwnProcesses(nodes = 0)
     void theCopyOfTheNewestReleaseAlsoSurvivesAKill() throws Exception {
         theCopyStaysEqualAndTakesOver("etcd");
     }
@@ -92,7 +92,8 @@ class FollowedReleasesTest {
         trial.start("prod");
         trial.awaitEqual();
 
-        int leader = trial.lattice().awaitLeader();
+        int leader = trial.lattice().makeLeader(0);
+        trial.awaitEqual();
         trial.lattice().takeDown(leader);
         trial.lattice().awaitLeader();
         write(trial, 2);

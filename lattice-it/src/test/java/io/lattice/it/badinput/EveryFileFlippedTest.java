@@ -40,9 +40,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// All kinds are flipped at once, which saves most of the starts. Each refusal must name one file, which is then
 /// repaired. The member must finally serve with the remaining flips, and those must be known to be harmless.
 @Tag("faults")
-@OwnProcesses
+@OwnProcesses(nodes = EveryFileFlippedTest.VICTIM)
 class EveryFileFlippedTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    static final int VICTIM = 0;
 
     /// The kinds that a member may start with. docs/adr/0041-small-files-have-checksums.md gives the reasons.
     private static final Pattern HARMLESS =
@@ -75,7 +77,7 @@ class EveryFileFlippedTest {
         TestCluster cluster = start("lattice", new LatticeKind());
 
         flipOwnFiles(cluster, follower(cluster));
-        flipOwnFiles(cluster, cluster.awaitLeader());
+        flipOwnFiles(cluster, cluster.makeLeader(VICTIM));
     }
 
     @Test
@@ -83,7 +85,7 @@ class EveryFileFlippedTest {
         TestCluster cluster = start("etcd", new LatticeAsEtcd());
 
         flipOwnFiles(cluster, follower(cluster));
-        flipOwnFiles(cluster, cluster.awaitLeader());
+        flipOwnFiles(cluster, cluster.makeLeader(VICTIM));
     }
 
     /// RocksDB's files are the same under both programs.
@@ -92,7 +94,7 @@ class EveryFileFlippedTest {
         TestCluster cluster = start("store", new LatticeKind());
 
         flipStore(cluster, follower(cluster));
-        flipStore(cluster, cluster.awaitLeader());
+        flipStore(cluster, cluster.makeLeader(VICTIM));
     }
 
     private TestCluster start(String name, ServerKind kind) {
@@ -104,7 +106,8 @@ class EveryFileFlippedTest {
     }
 
     private static int follower(TestCluster cluster) {
-        return (cluster.awaitLeader() + 1) % cluster.size();
+        cluster.makeLeader(VICTIM + 1);
+        return VICTIM;
     }
 
     private void put(TestCluster cluster, String value) {

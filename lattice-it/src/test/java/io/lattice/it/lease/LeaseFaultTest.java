@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// A lease never ends before its TTL has passed, and a dead or paused leader neither takes from it nor lets it begin anew. All
 /// times are of this process' monotonic clock.
 @Tag("faults")
-@OwnProcesses
+@OwnProcesses(nodes = 0)
 class LeaseFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -97,7 +97,7 @@ class LeaseFaultTest {
 
     @Test
     void aLeaseKeepsItsTtlWhenTheLeaderIsKilled() throws InterruptedException {
-        int leader = cluster.awaitLeader();
+        int leader = cluster.makeLeader(0);
         LeaseClient client = new LeaseClient(cluster, other(leader));
         long before = now();
         client.grantWithKey(7, 10, "left");
@@ -129,7 +129,7 @@ class LeaseFaultTest {
 
     @Test
     void aPausedLeaderNeitherEndsNorRenewsWhenItIsSuperseded() throws InterruptedException {
-        int leader = cluster.awaitLeader();
+        int leader = cluster.makeLeader(0);
         LeaseClient old = new LeaseClient(cluster, leader);
         LeaseClient client = new LeaseClient(cluster, other(leader));
         client.grantWithKey(7, 3, "left");
@@ -173,7 +173,7 @@ class LeaseFaultTest {
 
     @Test
     void manyLeasesEndOnceEachWhenTheLeaderIsKilledWhileTheyDo() throws InterruptedException {
-        int leader = cluster.awaitLeader();
+        int leader = cluster.makeLeader(0);
         LeaseClient client = new LeaseClient(cluster, other(leader));
         long before = now();
         client.grantManyWithKeys(MANY, MANY_TTL_SECONDS, "many/");
@@ -194,7 +194,7 @@ class LeaseFaultTest {
     @Test
     void keysOfARevokedLeaseStayGoneWhenTheLeaderIsKilledWhileTheyAreDeleted()
             throws InterruptedException {
-        int leader = cluster.awaitLeader();
+        int leader = cluster.makeLeader(0);
         LeaseClient client = new LeaseClient(cluster, other(leader));
         cluster.client(leader).grantWithKeys(7, 600, "swept/", SWEPT);
         client.grantWithKey(8, 600, "kept");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// `etcdctl lock`, `elect`, `lease keep-alive` and `watch -i`, whose processes stay: beside each other, ended and killed, with
 /// the leader killed too.
 @Tag("faults")
-@OwnProcesses
+@OwnProcesses(nodes = 0)
 class EtcdctlRecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -104,7 +104,9 @@ class EtcdctlRecipesTest {
             try (ServerProcess second = start("waiting", "lock", "--ttl=10", "gate")) {
                 awaitKeys("gate/", 2);
 
-                int leader = cluster.killLeader();
+                int leader = cluster.makeLeader(0);
+                cluster.kill(leader);
+                cluster.awaitLeader();
                 awaitKeys("gate/", 2);
                 assertThat(first.isAlive()).isTrue();
                 assertThat(printed(second)).isEmpty();
@@ -169,7 +171,9 @@ class EtcdctlRecipesTest {
             try (ServerProcess second = start("second-on", "elect", "seat", "p2")) {
                 awaitKeys("seat/", 2);
 
-                int leader = cluster.killLeader();
+                int leader = cluster.makeLeader(0);
+                cluster.kill(leader);
+                cluster.awaitLeader();
                 Await.until(
                         "a put succeeds",
                         LIMIT,

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// jetcd's clients, those of the services Lock and Election among them, get from Lattice what they get from a real etcd: each
 /// scene is played with both, and what it writes down is compared.
 @Tag(Needs.GO)
-@OwnProcesses
+@OwnProcesses(nodes = 0)
 @Tag("faults")
 class JetcdRecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
@@ -410,7 +410,9 @@ class JetcdRecipesTest {
             Await.until("the watch has begun", LIMIT, () -> seen.size() == 1);
             Await.until("the lease is renewed", LIMIT, () -> ttls.contains(9L));
 
-            int leader = cluster.killLeader();
+            int leader = cluster.makeLeader(0);
+            cluster.kill(leader);
+            cluster.awaitLeader();
             Await.until(
                     "a put succeeds",
                     LIMIT,
@@ -439,7 +441,7 @@ class JetcdRecipesTest {
     void aLockPassesOnAfterTheLeaderIsKilled() throws Exception {
         Lock locks = lattice.getLockClient();
         LockResponse held = get(locks.lock(bytes("kept"), grant(lattice, 60)));
-        int leader = cluster.awaitLeader();
+        int leader = cluster.makeLeader(0);
         List<CompletableFuture<LockResponse>> waiting = new ArrayList<>();
         try (Client elsewhere =
                 Client.builder().endpoints(cluster.clientUrl((leader + 1) % 3)).build()) {

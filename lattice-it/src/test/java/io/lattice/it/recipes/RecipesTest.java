@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The recipes of etcd's Go client, several processes of each (`scripts/tools/recipes`, which checks on the way what it can
 /// see), while the servers' leader is killed. What the processes have done is checked when they have ended.
 @Tag(Needs.GO)
-@OwnProcesses
+@OwnProcesses(nodes = 0)
 @Tag("faults")
 class RecipesTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
@@ -44,6 +44,7 @@ class RecipesTest {
     @BeforeAll
     static void startLattice() {
         lattice = CLUSTERS.plain("lattice", new LatticeKind(), 3);
+        lattice.makeLeader(0);
     }
 
     private static ServerProcess start(TestCluster cluster, String worker, String... recipe) {
@@ -116,7 +117,7 @@ class RecipesTest {
         awaitHalf(lattice, "observed reigns", "recipes/observe/reigns", OBSERVED);
         boolean inTheMiddle = running.stream().anyMatch(ServerProcess::isAlive);
 
-        lattice.kill(lattice.awaitLeader());
+        lattice.kill(lattice.makeLeader(0));
         running.add(observed);
         for (ServerProcess process : running) {
             assertThat(process.awaitExit(LIMIT)).as(process.logTail(20)).isZero();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Real nodes with a flipped bit in their stores, as clients and operators see them.
 @Tag("faults")
-@OwnProcesses
+@OwnProcesses(nodes = 0)
 class DamagedNodeTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -56,7 +56,7 @@ class DamagedNodeTest {
     @Test
     void aDamagedLeaderAndADamagedFollowerAreNamedAndRepaired() throws IOException {
         cluster = CLUSTERS.plain("three", new LatticeKind(SETTINGS), 3);
-        int leader = cluster.awaitLeader();
+        int leader = cluster.makeLeader(0);
         put(leader, "key");
 
         awaitNamed(leader, damage(leader));
@@ -71,7 +71,7 @@ class DamagedNodeTest {
         assertUnhealthyButAlive(leader);
         replaceData(leader);
 
-        int follower = (cluster.awaitLeader() + 1) % 3;
+        int follower = (cluster.makeLeader(2) + 1) % 3;
         int healthy = (follower + 1) % 3;
         Path table = damage(follower);
         awaitNamed(follower, table);
@@ -120,7 +120,7 @@ class DamagedNodeTest {
     @Test
     void theAdviceForTwoVotersDependsOnWhetherTheDamagedOneRuns() throws IOException {
         cluster = CLUSTERS.plain("two", new LatticeKind(SETTINGS), 2);
-        int follower = 1 - cluster.awaitLeader();
+        int follower = 1 - cluster.makeLeader(1);
         put(follower, "key");
         awaitNamed(follower, damage(follower));
         assertThat(status()).contains("remove it from the cluster before you stop it");

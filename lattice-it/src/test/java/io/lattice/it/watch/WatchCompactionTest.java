@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Watchers that a compaction overtakes while their node is paused or dead are told so, the others of their stream go on, and
 /// from the revision they were told on nothing is missing.
-@OwnProcesses
+@OwnProcesses(nodes = 1)
 @Tag("faults")
 class WatchCompactionTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
@@ -58,7 +58,7 @@ class WatchCompactionTest {
                         "lattice",
                         new LatticeKind("[limits]\nwatch_progress_interval_ms = 200\n"),
                         3);
-        writer = cluster.awaitLeader();
+        writer = cluster.makeLeader(0);
         away = (writer + 1) % 3;
         other = (writer + 2) % 3;
         witness = WatchRecorder.open(cluster.client(writer).channel());

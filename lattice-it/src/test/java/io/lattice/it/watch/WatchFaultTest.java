@@ -48,7 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// There are streams of everything, and ones with several ranges, filters, fragments and previous records, resumed
 /// behind what came last or behind the last notification.
 @Tag("faults")
-@OwnProcesses
+@OwnProcesses(nodes = 0)
 class WatchFaultTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -253,7 +253,7 @@ class WatchFaultTest {
         List<WatchFollower> followers = followers();
         write(WRITES, ALL_NODES, followers);
         settle(followers);
-        int killed = cluster.awaitLeader();
+        int killed = cluster.makeLeader(0);
         // Nobody asks for progress after this one, so that those who go on behind a notification
         // get it again.
         long unmarked = put(killed, K1);
@@ -264,7 +264,7 @@ class WatchFaultTest {
         cluster.startNode(killed);
         cluster.awaitReady(killed);
         compact(killed, settle(followers));
-        int paused = cluster.awaitLeader();
+        int paused = cluster.makeLeader(0);
         cluster.pause(paused);
         write(WRITES / 10, ALL_NODES, followers);
         cluster.resume(paused);
@@ -315,10 +315,8 @@ class WatchFaultTest {
     @Test
     void aWatchFromNowOnANodeThatWasPausedStartsBehindWhatWasAcknowledgedMeanwhile() {
         cluster = CLUSTERS.plain("now", new LatticeKind(), 3);
-        int leader = cluster.awaitLeader();
-        startsBehind(leader, (leader + 1) % 3);
-        int follower = (cluster.awaitLeader() + 1) % 3;
-        startsBehind(follower, cluster.awaitLeader());
+        startsBehind(cluster.makeLeader(0), 1);
+        startsBehind(0, cluster.makeLeader(1));
     }
 
     /// A request to watch waits in the paused node's socket until it runs again, and doesn't know what has happened.
@@ -372,7 +370,7 @@ class WatchFaultTest {
     @Test
     void whoWantsALeaderIsCutOffWhenThereIsNoneAndOthersStay() {
         cluster = CLUSTERS.plain("minority", new LatticeKind(), 3);
-        int left = (cluster.awaitLeader() + 1) % 3;
+        int left = cluster.makeLeader(0) + 1;
         ManagedChannel channel = cluster.client(left).channel();
         Channel strictly = ClientInterceptors.intercept(channel, WatchRecorder.wantsLeader());
         WatchCreateRequest.Builder watch =
@@ -386,8 +384,8 @@ class WatchFaultTest {
             strict.await("its creation", r -> !r.responses().isEmpty());
             lax.await("its creation", r -> !r.responses().isEmpty());
 
-            cluster.kill((left + 1) % 3);
-            cluster.kill((left + 2) % 3);
+            cluster.takeDown(2);
+            cluster.kill(0);
             strict.await("its end", r -> r.end() != null);
 
             assertNoLeader(strict.end());

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// A follower that was away for so long that it needs a snapshot has never applied what its watchers have to be told: it comes
 /// from the history in the snapshot.
 @Tag("faults")
-@OwnProcesses
+@OwnProcesses(nodes = 1)
 class WatchSnapshotTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
@@ -122,7 +122,7 @@ class WatchSnapshotTest {
     @Test
     void streamsOfAFollowerGoOnOverASnapshotAndNewOnesGetTheWholeHistory() {
         cluster = CLUSTERS.plain("lattice", new LatticeKind(SMALL_LOG), 3);
-        leader = cluster.awaitLeader();
+        leader = cluster.makeLeader(0);
         int away = (leader + 1) % 3;
         long before = write(20, ALL);
         WatchCreateRequest ofAll = asked(ALL, ALL, 1);
