@@ -99,12 +99,12 @@ class EtcdctlRecipesTest {
 
     @Test
     void aLockIsKeptOverTheEndOfTheLeaderAndAnotherClientGetsItAfterwards() {
+        int leader = cluster.makeLeader(0);
         try (ServerProcess first = start("kept", "lock", "--ttl=10", "gate")) {
             awaitLines(first, 1);
             try (ServerProcess second = start("waiting", "lock", "--ttl=10", "gate")) {
                 awaitKeys("gate/", 2);
 
-                int leader = cluster.makeLeader(0);
                 cluster.kill(leader);
                 cluster.awaitLeader();
                 awaitKeys("gate/", 2);
@@ -160,6 +160,7 @@ class EtcdctlRecipesTest {
 
     @Test
     void aWatchARenewalAndAnElectionGoOnWhenTheLeaderIsKilled() {
+        int leader = cluster.makeLeader(0);
         String lease = lattice.run("lease", "grant", "10").orThrow().out().split(" ")[1];
         lattice.run("put", "on/leased", "v0", "--lease=" + lease).orThrow();
         try (ServerProcess watch = start("watch-on", "watch", "on/", "--prefix", "--rev=1");
@@ -171,7 +172,6 @@ class EtcdctlRecipesTest {
             try (ServerProcess second = start("second-on", "elect", "seat", "p2")) {
                 awaitKeys("seat/", 2);
 
-                int leader = cluster.makeLeader(0);
                 cluster.kill(leader);
                 cluster.awaitLeader();
                 Await.until(

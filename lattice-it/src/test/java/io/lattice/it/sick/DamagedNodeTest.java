@@ -71,8 +71,9 @@ class DamagedNodeTest {
         assertUnhealthyButAlive(leader);
         replaceData(leader);
 
-        int follower = (cluster.makeLeader(2) + 1) % 3;
-        int healthy = (follower + 1) % 3;
+        cluster.makeLeader(2);
+        int follower = 0;
+        int healthy = 1;
         Path table = damage(follower);
         awaitNamed(follower, table);
         // Without its caches, the follower has to read the damaged block to apply the put.
@@ -120,7 +121,8 @@ class DamagedNodeTest {
     @Test
     void theAdviceForTwoVotersDependsOnWhetherTheDamagedOneRuns() throws IOException {
         cluster = CLUSTERS.plain("two", new LatticeKind(SETTINGS), 2);
-        int follower = 1 - cluster.makeLeader(1);
+        cluster.makeLeader(1);
+        int follower = 0;
         put(follower, "key");
         awaitNamed(follower, damage(follower));
         assertThat(status()).contains("remove it from the cluster before you stop it");

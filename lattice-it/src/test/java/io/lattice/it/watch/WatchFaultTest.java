@@ -370,7 +370,8 @@ class WatchFaultTest {
     @Test
     void whoWantsALeaderIsCutOffWhenThereIsNoneAndOthersStay() {
         cluster = CLUSTERS.plain("minority", new LatticeKind(), 3);
-        int left = cluster.makeLeader(0) + 1;
+        cluster.makeLeader(0);
+        int left = 1;
         ManagedChannel channel = cluster.client(left).channel();
         Channel strictly = ClientInterceptors.intercept(channel, WatchRecorder.wantsLeader());
         WatchCreateRequest.Builder watch =
