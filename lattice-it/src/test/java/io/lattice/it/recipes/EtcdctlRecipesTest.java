@@ -99,14 +99,13 @@ class EtcdctlRecipesTest {
 
     @Test
     void aLockIsKeptOverTheEndOfTheLeaderAndAnotherClientGetsItAfterwards() {
-        int leader = cluster.makeLeader(0);
+        cluster.makeLeader(0);
         try (ServerProcess first = start("kept", "lock", "--ttl=10", "gate")) {
             awaitLines(first, 1);
             try (ServerProcess second = start("waiting", "lock", "--ttl=10", "gate")) {
                 awaitKeys("gate/", 2);
 
-                cluster.kill(leader);
-                cluster.awaitLeader();
+                int leader = cluster.killLeader();
                 awaitKeys("gate/", 2);
                 assertThat(first.isAlive()).isTrue();
                 assertThat(printed(second)).isEmpty();
@@ -160,7 +159,7 @@ class EtcdctlRecipesTest {
 
     @Test
     void aWatchARenewalAndAnElectionGoOnWhenTheLeaderIsKilled() {
-        int leader = cluster.makeLeader(0);
+        cluster.makeLeader(0);
         String lease = lattice.run("lease", "grant", "10").orThrow().out().split(" ")[1];
         lattice.run("put", "on/leased", "v0", "--lease=" + lease).orThrow();
         try (ServerProcess watch = start("watch-on", "watch", "on/", "--prefix", "--rev=1");
@@ -172,8 +171,7 @@ class EtcdctlRecipesTest {
             try (ServerProcess second = start("second-on", "elect", "seat", "p2")) {
                 awaitKeys("seat/", 2);
 
-                cluster.kill(leader);
-                cluster.awaitLeader();
+                int leader = cluster.killLeader();
                 Await.until(
                         "a put succeeds",
                         LIMIT,

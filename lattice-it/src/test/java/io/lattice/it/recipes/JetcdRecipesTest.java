@@ -389,7 +389,7 @@ class JetcdRecipesTest {
 
     @Test
     void aWatchAnElectionAndRenewalsGoOnAfterTheLeaderIsKilled() throws Exception {
-        int leader = cluster.makeLeader(0);
+        cluster.makeLeader(0);
         KV kv = lattice.getKVClient();
         List<Long> ttls = new CopyOnWriteArrayList<>();
         long kept = grant(lattice, 9);
@@ -411,8 +411,7 @@ class JetcdRecipesTest {
             Await.until("the watch has begun", LIMIT, () -> seen.size() == 1);
             Await.until("the lease is renewed", LIMIT, () -> ttls.contains(9L));
 
-            cluster.kill(leader);
-            cluster.awaitLeader();
+            int leader = cluster.killLeader();
             Await.until(
                     "a put succeeds",
                     LIMIT,
