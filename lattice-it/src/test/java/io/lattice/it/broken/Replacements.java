@@ -46,7 +46,7 @@ public final class Replacements {
 
     /// The node that stores something else, by its folder on the command line.
     private static final boolean DIFFERENT =
-            System.getProperty("sun.java.command", "").contains("/n2/");
+            ProcessHandle.current().info().commandLine().orElseThrow().contains("/n2/");
 
     private static final AtomicInteger CALLS = new AtomicInteger();
     private static final Set<GroupMember> LISTENERS = ConcurrentHashMap.newKeySet();
