@@ -260,6 +260,26 @@ class ArchitectureTest {
                     .whereLayer("lock")
                     .mayOnlyAccessLayers("kv", "lease", "auth", "rpc", "raft");
 
+    @ArchTest
+    static final ArchRule CORE_SERVICES_DO_NOT_ASK_ABOUT_ADOPTIONS =
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(
+                            "io.lattice.gateway.kv..",
+                            "io.lattice.gateway.lease..",
+                            "io.lattice.gateway.watch..",
+                            "io.lattice.gateway.lock..")
+                    .should()
+                    .accessTargetWhere(
+                            describe(
+                                    "asks about an adoption",
+                                    access ->
+                                            access.getTarget()
+                                                    .getFullName()
+                                                    .matches(
+                                                            ".*(Adopt|isFollowing|isSwitching|hasSwitched|isClosedCopy).*")))
+                    .because("a tenant's Authority decides its calls");
+
     /// Writing and reading share requests, and not each other.
     @ArchTest
     static final ArchRule TRANSACTIONS_KNOW_NEITHER_WRITING_NOR_READING =

@@ -19,6 +19,9 @@ import picocli.CommandLine.Option;
             "etcd is not changed. A backup of the copy gets the last changes, and stays."
         })
 final class AdoptCancelCommand extends AdminCommand {
+    static final String CLOSED =
+            "The tenant refuses clients until `lattice adopt start`, a restore, or `lattice adopt finish`";
+
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
 
     @Option(
@@ -60,7 +63,10 @@ final class AdoptCancelCommand extends AdminCommand {
                 status.getState() == AdoptionStatus.State.CANCELLING
                         ? "the copy to be deleted"
                         : ""));
-        say(status, "the copy in tenant %s is deleted".formatted(status.getTenant()));
+        say(
+                status,
+                "the copy in tenant %s is deleted".formatted(status.getTenant())
+                        + (status.getClosed() ? ". " + CLOSED : ""));
     }
 
     private static String question(AdoptionStatus status) {

@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "After a switch, make sure that etcd is unchanged and fenced, and forget it.",
-            "You can then stop etcd, and remove its section from the configuration."
+            "You can then stop etcd, and remove its section from the configuration.",
+            "After `adopt cancel`, open the empty tenant to clients."
         })
 final class AdoptFinishCommand extends AdminCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
@@ -32,6 +33,12 @@ final class AdoptFinishCommand extends AdminCommand {
         FinishAdoptionRequest request =
                 FinishAdoptionRequest.newBuilder().setTenant(tenant.name()).setForce(force).build();
         AdoptionStatus status = tenant.describe(cluster);
+        if (status.getClosed()) {
+            say(
+                    cluster.admin(admin -> admin.finishAdoption(request)),
+                    "tenant %s is empty, and serves clients again".formatted(status.getTenant()));
+            return;
+        }
         if (!status.hasAdoption()) {
             say(
                     status,

@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Copy a running etcd into an unused tenant, and follow it.",
-            "The nodes do the work, and change nothing in etcd. The tenant gets etcd's users."
+            "It first prints what that costs etcd, and what a switch will need.",
+            "The nodes do the work, and change no data in etcd. The tenant gets etcd's users."
         })
 final class AdoptStartCommand extends AdminCommand {
     @Parameters(
@@ -36,13 +37,17 @@ final class AdoptStartCommand extends AdminCommand {
                         .setTenant(tenant.name())
                         .setSource(source)
                         .build();
+        cluster.admin(admin -> admin.startAdoption(request.toBuilder().setCheckOnly(true).build()))
+                .getFindingsList()
+                .forEach(err()::println);
+        err().flush();
         AdoptionStatus status = cluster.admin(admin -> admin.startAdoption(request));
         say(
                 status,
                 "tenant %1$s follows the source %2$s; `lattice adopt status --tenant %1$s` shows the progress"
                         .formatted(status.getTenant(), source));
         if (tenant.name().isEmpty()) {
-            out().println(
+            err().println(
                             "lattice: if etcd has authentication enabled, your commands now need its login, such as --user root");
         }
     }

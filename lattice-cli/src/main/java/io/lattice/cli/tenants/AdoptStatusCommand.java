@@ -84,7 +84,7 @@ final class AdoptStatusCommand extends ClusterCommand {
         }
         if (adoption.getRelayedSecond() > 0) {
             out.printf(
-                    "Relay:   last asked to write or to renew a lease at about %s%n",
+                    "Relay:   last used by a client at about %s%n",
                     Moments.format(adoption.getRelayedSecond()));
         }
         if (report.getCurrentSecond() > 0 && attempt.getStage() != SwitchAttempt.Stage.DONE) {
@@ -98,7 +98,19 @@ final class AdoptStatusCommand extends ClusterCommand {
                     last.getRevision(),
                     Moments.format(last.getSecond()));
         }
+        if (attempt.getStage() != SwitchAttempt.Stage.DONE) {
+            printStrain(report, out);
+        }
         out.println();
+    }
+
+    private static void printStrain(AdoptionReport report, PrintWriter out) {
+        if (!report.getAlarm().isEmpty()) {
+            out.printf("Alarm:   etcd has %s%n", report.getAlarm());
+        }
+        if (!report.getGivingWay().isEmpty()) {
+            out.printf("Budget:  %s%n", report.getGivingWay());
+        }
     }
 
     private static String verdict(AdoptionStatus status) {
@@ -113,7 +125,9 @@ final class AdoptStatusCommand extends ClusterCommand {
                                     : "A switch is not safe: " + status.getBypass());
         }
         return switch (status.getState()) {
-            case NONE -> "Tenant %s follows no etcd.".formatted(status.getTenant());
+            case NONE ->
+                    "Tenant %s follows no etcd.".formatted(status.getTenant())
+                            + (status.getClosed() ? " " + AdoptCancelCommand.CLOSED + "." : "");
             case CANCELLING -> "The copy is being deleted.";
             case STOPPED ->
                     "PROBLEM: %s.%nThe copy stays as it is. To follow etcd again, start in another tenant, or cancel and start."

@@ -27,6 +27,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +45,12 @@ public final class Blocking {
         T run() throws InterruptedException;
     }
 
+    /// Work that blocks, and has no result.
+    @FunctionalInterface
+    public interface Task {
+        void run() throws InterruptedException;
+    }
+
     /// A question about one of several subjects.
     @FunctionalInterface
     public interface Question<K, T> {
@@ -54,20 +61,27 @@ public final class Blocking {
     /// does not stop between two steps.
     public static <T> void serve(StreamObserver<T> observer, Work<T> work) {
         Reply<T> reply = new Reply<>(observer);
-        THREADS.newThread(
-                        () -> {
-                            try {
-                                reply.ok(work.run());
-                            } catch (StatusRuntimeException e) {
-                                reply.fail(e);
-                            } catch (InterruptedException e) {
-                                reply.fail(
-                                        ErrorMapper.status(ProposalFailure.STOPPED).withCause(e));
-                            } catch (RuntimeException e) {
-                                reply.fail(ErrorMapper.status(e));
-                            }
-                        })
-                .start();
+        start("lattice-admin", () -> reply.ok(work.run()), reply::fail);
+    }
+
+    /// Runs a task on a virtual thread with a name, and passes its failure on as a client would get it.
+    public static void start(String name, Task task, Consumer<StatusRuntimeException> failed) {
+        Thread.ofVirtual()
+                .name(name)
+                .start(() -> {
+                    try {
+                        task.run();
+                    } catch (StatusRuntimeException e) {
+                        failed.accept(e);
+                    } catch (InterruptedException e) {
+                        failed.accept(
+                                ErrorMapper.status(ProposalFailure.STOPPED)
+                                        .withCause(e)
+                                        .asRuntimeException());
+                    } catch (RuntimeException e) {
+                        failed.accept(ErrorMapper.status(e).asRuntimeException());
+                    }
+                });
     }
 
     /// Asks about all subjects at once. A subject whose question fails is missing from the result.

@@ -14,15 +14,14 @@ import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
+import io.lattice.gateway.rpc.Authorities;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.gateway.rpc.EtcdRelay;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.ServiceMethods;
-import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.command.Command;
@@ -57,9 +56,8 @@ import org.jspecify.annotations.Nullable;
 public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final GroupHandle group;
     private final RequestLimits limits;
-    private final WritePacer writes;
     private final LinearizableGate gate;
-    private final EtcdRelay relay;
+    private final Authorities authorities;
 
     /// The read context of each keyspace.
     private final PerKeyspace<ChunkedRead.ReadContext> places;
@@ -73,16 +71,14 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             GroupHandle group,
             Headers headers,
             RequestLimits limits,
-            WritePacer writes,
+            Authorities authorities,
             FairExecutor scans,
             ActiveReads reads,
-            LinearizableGate gate,
-            EtcdRelay relay) {
+            LinearizableGate gate) {
         this.gate = gate;
-        this.relay = relay;
         this.group = group;
         this.limits = limits;
-        this.writes = writes;
+        this.authorities = authorities;
         this.places =
                 new PerKeyspace<>(keyspace ->
                         new ChunkedRead.ReadContext(
@@ -207,21 +203,14 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 reply::fail);
     }
 
-    /// Passes the gate. A linearizable read of a followed etcd's copy then also waits for etcd's revision.
+    /// Passes the gate. A linearizable read then also waits for the tenant's authority.
     private void awaitRead(
             int keyspace,
             boolean serializable,
             boolean repeatable,
             Runnable ready,
             Consumer<StatusRuntimeException> refused) {
-        Runnable current =
-                () -> {
-                    if (group.keyspace(keyspace).isAdopting()) {
-                        relay.awaitCurrent(keyspace, ready, refused);
-                    } else {
-                        ready.run();
-                    }
-                };
+        Runnable current = () -> authorities.of(keyspace).awaitCurrent(keyspace, ready, refused);
         gate.awaitRead(serializable, repeatable, serializable ? ready : current, refused);
     }
 
@@ -380,11 +369,10 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 new CommandResponder<>(
                         reply,
                         response -> {
-                            // A followed etcd has done that before it responds.
-                            if (request.getPhysical()
-                                    && !group.keyspace(tenant.keyspace()).isAdopting()) {
+                            if (request.getPhysical()) {
                                 CompletableFuture<Void> done =
-                                        group.store()
+                                        authorities
+                                                .of(tenant.keyspace())
                                                 .compacted(
                                                         tenant.keyspace(), request.getRevision());
                                 var _ = gone.thenRun(() -> done.cancel(false));
@@ -417,13 +405,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             int encodedBytes,
             CommandResponder<?> answer) {
         Command checked = checked(command, refusal, encodedBytes, answer);
-        if (checked == null) {
-            return;
-        }
-        if (group.keyspace(checked.getKeyspace()).isAdopting()) {
-            relay.write(checked, answer);
-        } else {
-            writes.propose(checked, answer);
+        if (checked != null) {
+            authorities.of(checked.getKeyspace()).write(checked, answer);
         }
     }
 

@@ -11,16 +11,15 @@ import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
+import io.lattice.gateway.rpc.Authorities;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.CommandResponder;
 import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.gateway.rpc.EtcdRelay;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.Releasing;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.RequestLimits;
-import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrantResponse;
@@ -82,8 +81,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final LeaseCuts cuts = new LeaseCuts(System::nanoTime);
     private final long keysBytesMax;
     private final Pools pools;
-    private final WritePacer writes;
-    private final EtcdRelay relay;
+    private final Authorities authorities;
 
     /// Creates the service for one Raft group.
     ///
@@ -97,15 +95,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             LeaseTicker ticker,
             Headers headers,
             RequestLimits limits,
-            WritePacer writes,
+            Authorities authorities,
             FairExecutor scans,
             LinearizableGate gate,
             long keysBytesMax,
-            Pools pools,
-            EtcdRelay relay) {
-        this.relay = relay;
+            Pools pools) {
         this.pools = pools;
-        this.writes = writes;
+        this.authorities = authorities;
         this.keysBytesMax = keysBytesMax;
         this.gate = gate;
         this.group = group;
@@ -133,29 +129,16 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         if (ttl < request.getTTL()) {
             cuts.report(tenant.name(), request.getTTL(), ttl);
         }
-        if (isRelayed(tenant.keyspace())) {
-            reply.guard(() -> relayGrant(tenant.route(), granting(request.getID(), ttl), reply));
-        } else if (request.getID() != 0) {
+        if (request.getID() != 0) {
             reply.guard(() ->
                     propose(
                             tenant.route(),
                             granting(request.getID(), ttl),
+                            reply,
                             new CommandResponder<>(reply)));
         } else {
             reply.guard(() -> grantAnyId(tenant.route(), ttl, reply));
         }
-    }
-
-    private boolean isRelayed(int keyspace) {
-        return group.keyspace(keyspace).isAdopting();
-    }
-
-    private void relayGrant(Route route, LeaseGrantRequest grant, Reply<LeaseGrantResponse> reply) {
-        Share leases = pools.of(Limit.LEASES).of(route.keyspace());
-        // This only checks the limit. The lease counts once the copy has it.
-        leases.take(1);
-        leases.release(1);
-        relay.write(route.command().setLeaseGrant(grant).build(), new CommandResponder<>(reply));
     }
 
     private static LeaseGrantRequest granting(long id, long ttl) {
@@ -165,13 +148,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// Proposes a grant.
     ///
     /// @throws StatusRuntimeException if the tenant has reached its limit on leases
-    private void propose(Route route, LeaseGrantRequest grant, Proposer.Completion completion) {
+    private void propose(
+            Route route, LeaseGrantRequest grant, Reply<?> reply, Proposer.Completion completion) {
         Share leases = pools.of(Limit.LEASES).of(route.keyspace());
         leases.take(1);
-        group.proposer()
-                .propose(
+        authorities
+                .of(route.keyspace())
+                .write(
                         route.command().setLeaseGrant(grant).build(),
-                        new Releasing(leases, 1, completion));
+                        reply,
+                        new Releasing(leases, 1, completion),
+                        () -> leases.release(1));
     }
 
     /// Grants a lease with a random positive ID. Retries with another ID if that one exists.
@@ -181,6 +168,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         propose(
                 route,
                 granting(id, ttl),
+                reply,
                 new Proposer.Completion() {
                     @Override
                     public void done(Outcome outcome) {
@@ -212,11 +200,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Command.Builder command = tenant.route().command().setLeaseRevoke(request);
         reply.guard(() -> {
             Credentials.sign(command, group.auth(tenant.keyspace()));
-            if (isRelayed(tenant.keyspace())) {
-                relay.write(command.build(), new CommandResponder<>(reply));
-            } else {
-                writes.propose(command.build(), new CommandResponder<>(reply));
-            }
+            authorities.of(tenant.keyspace()).write(command.build(), new CommandResponder<>(reply));
         });
     }
 
@@ -237,28 +221,25 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return stream;
     }
 
-    /// Returns what renews a stream's leases. The stream outlasts the switch from a followed etcd.
+    /// Returns what renews a stream's leases. The stream outlasts a change of the tenant's authority.
     private KeepAliveStream.Renewer renewer(Route route) {
         Renewals own = renewals.of(route);
         Caller caller = Credentials.current();
-        return (id, answer) -> {
-            if (isRelayed(route.keyspace())) {
-                relay.renew(
-                        route,
-                        id,
-                        caller,
-                        users -> {
-                            if (users.enabled()) {
-                                requireRenewable(route.keyspace(), caller.permissions(users), id);
-                            }
-                        },
-                        answer::renewed,
-                        () -> own.renew(id, answer),
-                        answer::failed);
-            } else {
-                own.renew(id, answer);
-            }
-        };
+        return (id, answer) ->
+                authorities
+                        .of(route.keyspace())
+                        .renew(
+                                route,
+                                id,
+                                users -> {
+                                    if (users.enabled()) {
+                                        requireRenewable(
+                                                route.keyspace(), caller.permissions(users), id);
+                                    }
+                                },
+                                answer::renewed,
+                                answer::failed,
+                                () -> own.renew(id, answer));
     }
 
     /// Returns the authorization check for renewals. While authentication is enabled, the caller
@@ -328,15 +309,23 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Reply<LeaseTimeToLiveResponse> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
-        if (isRelayed(keyspace)) {
-            // The copy knows no remaining times.
-            Runnable permit = () -> requireReadable(keyspace, caller, _ -> revealed(request));
-            relay.ask(keyspace, LeaseGrpc.getLeaseTimeToLiveMethod(), request, permit, reply);
-            return;
-        }
+        Runnable permit = () -> requireReadable(keyspace, caller, _ -> revealed(request));
         Runnable read = () -> reply.guard(() -> reply.ok(timeToLive(keyspace, request, caller)));
         // Leave the gate's callback thread, where a disk read would delay other responses.
-        gate.await(() -> reply.guard(() -> scans.of(keyspace).execute(read)), reply::fail);
+        Runnable locally =
+                () ->
+                        gate.await(
+                                () -> reply.guard(() -> scans.of(keyspace).execute(read)),
+                                reply::fail);
+        authorities
+                .of(keyspace)
+                .ask(
+                        keyspace,
+                        LeaseGrpc.getLeaseTimeToLiveMethod(),
+                        request,
+                        permit,
+                        reply,
+                        locally);
     }
 
     private LeaseTimeToLiveResponse timeToLive(
@@ -412,18 +401,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Reply<LeaseLeasesResponse> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
         Caller caller = Credentials.current();
-        if (isRelayed(keyspace)) {
-            // The copy's own list may be seconds old.
-            relay.ask(
-                    keyspace,
-                    LeaseGrpc.getLeaseLeasesMethod(),
-                    request,
-                    () -> requireReadable(keyspace, caller, LeaseReader::ids),
-                    reply);
-            return;
-        }
+        Runnable permit = () -> requireReadable(keyspace, caller, LeaseReader::ids);
         Runnable list = () -> reply.guard(() -> reply.ok(list(keyspace, caller)));
-        reply.guard(() -> scans.of(keyspace).execute(list));
+        Runnable locally = () -> reply.guard(() -> scans.of(keyspace).execute(list));
+        authorities
+                .of(keyspace)
+                .ask(keyspace, LeaseGrpc.getLeaseLeasesMethod(), request, permit, reply, locally);
     }
 
     /// Lists the leases. As in etcd, the whole request is refused if any lease has a key that the

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Pool;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.rpc.CommandResponder;
@@ -18,6 +19,7 @@ import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmResponse;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
 import io.lattice.proto.etcdserverpb.DefragmentResponse;
 import io.lattice.proto.etcdserverpb.DowngradeInfo;
@@ -37,6 +39,7 @@ import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
@@ -238,10 +241,30 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         if (isRefused(reply)) {
             return;
         }
+        Route route = Tenant.current().route();
         group.proposer()
                 .propose(
-                        Tenant.current().route().command().setAlarm(request).build(),
-                        new CommandResponder<>(reply));
+                        route.command().setAlarm(request).build(),
+                        new CommandResponder<>(
+                                reply,
+                                own -> reply.ok(withSourceAlarm(request, own, route.keyspace()))));
+    }
+
+    /// Adds the alarm NOSPACE of a followed etcd to a list, because it refuses the tenant's writes too.
+    private AlarmResponse withSourceAlarm(AlarmRequest request, AlarmResponse own, int keyspace) {
+        Keyspace state = group.keyspace(keyspace);
+        String alarms = state.residence().getAdoption().getReport().getAlarm();
+        boolean asked =
+                request.getAction() == AlarmRequest.AlarmAction.GET
+                        && request.getAlarm() != AlarmType.CORRUPT;
+        return asked && state.isFollowing() && alarms.contains(AlarmType.NOSPACE.name())
+                ? own.toBuilder()
+                        .addAlarms(
+                                AlarmMember.newBuilder()
+                                        .setMemberID(own.getHeader().getMemberId())
+                                        .setAlarm(AlarmType.NOSPACE))
+                        .build()
+                : own;
     }
 
     /// Frees the disk space of the tenant's deleted and compacted data on this node. Other requests

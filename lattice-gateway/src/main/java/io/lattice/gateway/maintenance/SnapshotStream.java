@@ -121,7 +121,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
         List<EtcdMember> members = new MemberDirectory(group).asInEtcd();
         StateStore store = group.store();
         try (ReadView view = store.view()) {
-            new QueryExecutor(view).requireServing(keyspace);
+            new QueryExecutor(view).requireOpen(keyspace);
             KeyspaceSnapshot contents =
                     new KeyspaceSnapshot(
                                     view,

@@ -22,7 +22,8 @@ import java.util.function.BooleanSupplier;
 /// thread, and the timer thread ends the streams.
 public final class RequireLeader implements ServerInterceptor {
     /// The error that clients receive.
-    static final Status NO_LEADER = Status.UNAVAILABLE.withDescription("etcdserver: no leader");
+    public static final Status NO_LEADER =
+            Status.UNAVAILABLE.withDescription("etcdserver: no leader");
 
     private static final Metadata.Key<String> HAS_LEADER =
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -71,8 +72,8 @@ public final class RequireLeader implements ServerInterceptor {
         return streams.start(call, headers, next, 0);
     }
 
-    /// As in etcd, the first of several values counts.
-    private static boolean wanted(Metadata headers) {
+    /// Returns whether a call requires a leader. As in etcd, the first of several values counts.
+    public static boolean wanted(Metadata headers) {
         Iterable<String> values = headers.getAll(HAS_LEADER);
         if (values == null) {
             return false;

@@ -1,8 +1,10 @@
 package io.lattice.it.cluster;
 
+import ch.qos.logback.core.Layout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Runs real etcd servers, as the oracle of the differential tests and to test the harness itself.
@@ -10,7 +12,15 @@ import java.util.stream.Collectors;
 /// @param fsync whether it syncs its log; the oracle needs no durability and is faster without
 /// @param quotaBytes the backend quota, or 0 for etcd's default
 /// @param program the pinned release, as `scripts/tools/build` names it
-public record EtcdKind(boolean fsync, long quotaBytes, String program) implements ServerKind {
+/// @param options returns a member's further options
+public record EtcdKind(
+        boolean fsync, long quotaBytes, String program, Function<NodeSpec, List<String>> options)
+        implements ServerKind {
+    /// Uses a release without further options.
+    public EtcdKind(boolean fsync, long quotaBytes, String program) {
+        this(fsync, quotaBytes, program, _ -> List.of());
+    }
+
     /// Uses the oracle's release with its default quota.
     public EtcdKind(boolean fsync) {
         this(fsync, 0, "etcd");
@@ -18,7 +28,7 @@ public record EtcdKind(boolean fsync, long quotaBytes, String program) implement
 
     /// Returns a copy with the given quota.
     public EtcdKind withQuota(long bytes) {
-        return new EtcdKind(fsync, bytes, program);
+        return new EtcdKind(fsync, bytes, program, options);
     }
 
     @Override
@@ -63,6 +73,7 @@ public record EtcdKind(boolean fsync, long quotaBytes, String program) implement
                             "--peer-cert-file=" + tls.serverCertificate(),
                             "--peer-key-file=" + tls.serverKey()));
         }
+        command.addAll(options.apply(node));
         return command;
     }
 

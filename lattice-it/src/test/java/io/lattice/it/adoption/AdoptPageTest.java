@@ -95,7 +95,9 @@ class AdoptPageTest {
         assertThatThrownBy(() -> copy.range(read.build()))
                 .hasMessageContaining("a copy of a running etcd");
         assertThat(copy.range(read.setSerializable(true).build()).getCount()).isEqualTo(1);
-        shell(trial, "echo y | " + next("adopt cancel"));
+        shell(trial, "echo y | " + next("adopt cancel") + " --force");
+        assertThatThrownBy(() -> copy.range(read.build())).hasMessageContaining("was deleted");
+        shell(trial, next("adopt finish"));
         assertThat(copy.put(Trial.put("k", 1).build()).getHeader().getRevision()).isEqualTo(2);
         trial.awaitSaved(mark -> mark.getRevision() == 2);
         page.requireAllUsed();

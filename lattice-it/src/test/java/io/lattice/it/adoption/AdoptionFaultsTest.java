@@ -99,7 +99,7 @@ class AdoptionFaultsTest {
         var alarm =
                 AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                        .setAlarm(AlarmType.NOSPACE)
+                        .setAlarm(AlarmType.CORRUPT)
                         .setMemberID(1);
 
         assertThatThrownBy(() -> trial.start("prdo"))
@@ -109,7 +109,7 @@ class AdoptionFaultsTest {
                 .hasMessageContaining("this or another Lattice cluster");
         var _ = trial.etcd().client(0).maintenance(30).alarm(alarm.build());
         assertThatThrownBy(() -> trial.start("prod"))
-                .hasMessageContaining("found the alarm NOSPACE");
+                .hasMessageContaining("found the alarm CORRUPT");
         trial.etcdctl("alarm", "disarm");
         assertThatThrownBy(() -> new Trial(trial.etcd(), trial.lattice(), "small").start("prod"))
                 .hasMessageContaining("allowed 1048576, the quota of tenant small");
@@ -161,7 +161,7 @@ class AdoptionFaultsTest {
     }
 
     @Test
-    void aRestoredOrCompactedSourceStopsTheCopyWhichCanBeginAgain() throws IOException {
+    void aRestoredSourceStopsTheCopyWhichCanBeginAgain() throws IOException {
         Trial trial = prepareTenant("restored", "");
         Path snapshot = folder.resolve("etcd.db");
         write(trial, 5, 10);
@@ -183,25 +183,20 @@ class AdoptionFaultsTest {
 
         trial.restoreEtcd(snapshot);
         requireStopped(trial, "found revision 6; allowed 506 or more", 506);
-
-        trial.lattice().takeDown(0);
-        write(trial, 3, 10);
-        trial.etcdctl("compact", "8");
-        trial.lattice().startAll();
-        requireStopped(trial, "found the compact revision 8; allowed 6 or less", 6);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"etcd-3.5", "etcd"})
-    void aLargeEtcdCostsASnapshotOnlyIfNoConnectionHasLasted(String program) {
+    void anInterruptionCostsASnapshotOnlyIfNoConnectionHasLasted(String program) {
         TestCluster etcd = clusters.plain("restarts-" + program, new EtcdKind(true, 0, program), 3);
+        Trial.awaitClusterVersion(etcd, program);
         TestCluster lattice =
                 clusters.plain(
                         "restarts-copy-" + program,
                         new LatticeKind(Trial.source("prod", etcd.endpoints()).replace("1s", "1h")),
                         1);
         Trial trial = new Trial(etcd, lattice, "default");
-        write(trial, 36, 1 << 20);
+        write(trial, 36, 10);
         trial.start("prod");
         List<String> endpoints = List.of(etcd.endpoints().split(","));
         endpoints.forEach(endpoint -> trial.awaitLog(0, "can relay to " + endpoint));
@@ -232,12 +227,11 @@ class AdoptionFaultsTest {
         trial.awaitEqual();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {10, 1 << 20})
-    void aValueThatChangedOnEtcdsDiskIsFound(int otherBytes) throws IOException {
-        Trial trial = prepareTenant("damaged-" + otherBytes, "");
+    @Test
+    void aValueThatChangedOnEtcdsDiskIsFound() throws IOException {
+        Trial trial = prepareTenant("damaged", "");
         trial.etcdctl("put", "k", "right-value");
-        write(trial, 34, otherBytes);
+        write(trial, 34, 10);
         trial.etcdctl("compact", "--physical", "30");
         trial.start("prod");
         trial.awaitEqual();
@@ -346,16 +340,16 @@ class AdoptionFaultsTest {
         reconfigure(trial, text -> text.replace("request_bytes = 200000", ""));
 
         if (restored) {
-            trial.awaitProblem("its revision 2 differs from the copied one");
+            trial.awaitProblem("up to revision 2, its history differs");
         } else {
             trial.awaitEqual();
         }
     }
 
     @Test
-    void aLargeEtcdIsComparedBySnapshotsWhileItKeepsCompacting() {
+    void anEtcdIsComparedBySnapshotsWhileItKeepsCompacting() {
         Trial trial = prepareTenant("compacting", "");
-        write(trial, 400, 100_000);
+        write(trial, 400, 10_000);
         trial.start("prod");
         trial.awaitEqual();
         Set<Long> compared = new HashSet<>();

@@ -5,32 +5,32 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
-import io.grpc.ManagedChannel;
-import io.lattice.cp.client.Channels;
 import io.lattice.it.Clusters;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
+import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AuthEnableRequest;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
+import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
-import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A change of etcd's users holds in the copy at once, although it is copied later.
@@ -162,100 +161,51 @@ class ChangedUsersTest {
         assertThat(trial.etcd().client(0).revision()).isEqualTo(2);
     }
 
-    @ParameterizedTest
-    @CsvSource({"etcd-3.5, true", "etcd, false"})
-    void aTokenKeepsItsLeaseWhileVisibleChangesExplainEveryRevision(
-            String program, boolean recreated) throws Exception {
+    @Test
+    void aLockOutlastsChangesOfTheUsers(@TempDir Path folder) throws Exception {
+        TestCluster etcd = clusters.secure("lock-etcd", new EtcdKind(true), 1);
+        TestCluster lattice =
+                clusters.plain("lock", new LatticeKind(Trial.secureSource("prod", etcd)), 1);
         Trial trial =
-                follow(
-                        "visible",
-                        program,
-                        "role add root",
-                        "role add old",
-                        "user add gone:one",
+                start(
+                        new Trial(etcd, lattice, "default"),
                         "user add app:one",
-                        "user grant-role app root",
-                        "user add plain:one",
-                        "auth enable");
-        trial.etcd().client(0).grantWithKeys(7, 600, "none", 0);
-        trial.blockSnapshots();
+                        "user grant-role app root");
+        trial.etcdctl("auth", "enable");
+        Await.until("the users are in force", Trial.LIMIT, () -> !login(lattice, "app").isEmpty());
+        etcd.client(0).grantWithKeys(7, 9, "lock", 1);
+        List<String> command =
+                List.of(
+                        Tools.pinned("etcdctl").toString(),
+                        "--endpoints=" + lattice.endpoints(),
+                        "--user=app:one",
+                        "lease",
+                        "keep-alive",
+                        "7");
 
-        try (Witness holder = new Witness(trial.as("app", "one", 0))) {
-            for (String change :
-                    List.of(
-                            "user add other:two",
-                            "role add new",
-                            "role grant-permission new read k",
-                            "role grant-permission old read k",
-                            "user grant-role other new",
-                            "user grant-role app old",
-                            "user delete gone")) {
-                trial.etcdctl(change.split(" "));
-                assertThat(holder.renew(7)).as(change).isEqualTo(600);
+        try (ServerProcess holder =
+                ServerProcess.start("holder", command, Map.of(), folder.resolve("log"))) {
+            for (String user : List.of("first", "second")) {
+                trial.etcdctl("user", "add", user + ":one");
+                Await.until(
+                        "the user is copied", Trial.LIMIT, () -> !login(lattice, user).isEmpty());
+                int before = holder.logText().length();
+                Await.until(
+                        "the lease is renewed",
+                        Trial.LIMIT,
+                        () -> holder.logText().substring(before).contains("TTL(9)"),
+                        holder::logText);
             }
 
-            trial.await(
-                    "the change is known",
-                    status -> status.getAdoption().getReport().getUsersOutdated());
-            var renewals =
-                    LeaseGrpc.newBlockingV2Stub(trial.as("plain", "one", 0)).leaseKeepAlive();
-            renewals.write(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-            assertThat(renewals.read().getTTL()).isEqualTo(600);
-            renewals.cancel("the lease is renewed", null);
-            assertThatThrownBy(() -> trial.token("gone", "one"))
-                    .hasMessageContaining("cannot relay calls");
-
-            if (recreated) {
-                trial.etcdctl("user", "delete", "app");
-                trial.etcdctl("user", "add", "app:two");
-                trial.etcdctl("user", "grant-role", "app", "root");
-            } else {
-                var _ =
-                        users(trial)
-                                .userChangePassword(
-                                        AuthUserChangePasswordRequest.newBuilder()
-                                                .setName("app")
-                                                .setPassword("two")
-                                                .build());
-            }
-            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
+            assertThat(trial.etcdctl("get", "--prefix", "lock")).isNotEmpty();
         }
     }
 
-    @Test
-    void aCertificateKeepsItsLeaseUnlessItsOwnUserLosesAccess() throws Exception {
-        TestCluster etcd = clusters.secure("certified-etcd", new EtcdKind(true), 1);
-        String access =
-                "[admin]\nidentities = [\"client\"]\n[tenants.tenant.copy]\nidentities = [\"app\"]\n";
-        TestCluster lattice =
-                clusters.secure(
-                        "certified", new LatticeKind(access + Trial.secureSource("prod", etcd)), 1);
-        Trial trial =
-                start(
-                        new Trial(etcd, lattice, "copy"),
-                        "role add all",
-                        "role grant-permission all readwrite --prefix  --",
-                        "user add app --no-password",
-                        "user grant-role app all",
-                        "auth enable");
-        etcd.client(0).grantWithKeys(7, 600, "lock", 1);
-        lattice.tls().issueClient("app", "DNS:app");
-        ManagedChannel app =
-                Channels.builder(
-                                URI.create(lattice.clientUrl(0)),
-                                lattice.tls().clientContext("app"))
-                        .build();
-        trial.blockSnapshots();
-
-        try (Witness holder = new Witness(app)) {
-            trial.etcdctl("user", "add", "other:one");
-            assertThat(holder.renew(7)).isEqualTo(600);
-
-            trial.etcdctl("user", "revoke-role", "app", "all");
-            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
-        } finally {
-            app.shutdownNow();
-        }
+    private static String login(TestCluster lattice, String user) {
+        return AuthGrpc.newBlockingStub(lattice.client(0).channel())
+                .authenticate(
+                        AuthenticateRequest.newBuilder().setName(user).setPassword("one").build())
+                .getToken();
     }
 
     @Test

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// They then relay a user's calls, and switch.
 @Tag("faults")
 class FollowedReleasesTest {
-    /// This round has a large value, and a deletion that etcd sends in fragments.
+    /// This round has a large value, and a deletion that is copied in parts.
     private static final int LARGE_ROUND = 4;
 
     @RegisterExtension static final Clusters clusters = new Clusters();
@@ -59,6 +59,7 @@ class FollowedReleasesTest {
     void theCopyStaysEqualAndTakesOver(String program) throws Exception {
         Path backup = Files.createDirectory(folder.resolve("backup"));
         TestCluster etcd = clusters.secure(program, new EtcdKind(true, 0, program), 3);
+        Trial.awaitClusterVersion(etcd, program);
         Trial trial =
                 new Trial(
                         etcd,
@@ -180,7 +181,7 @@ class FollowedReleasesTest {
                         "the idle streams are found",
                         status -> status.getBypass().contains("2 open streams"));
                 assertThat(trial.run("adopt", "switch").err())
-                        .contains("nothing was changed: clients bypass Lattice");
+                        .contains("nothing was changed: clients bypass Lattice", "1 open Watch");
             }
             trial.await("a switch is safe", AdoptionStatus::getSwitchable);
 

@@ -1,5 +1,7 @@
 package io.lattice.it.adoption;
 
+import com.google.common.io.ByteStreams;
+import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.TestCluster;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,6 +24,7 @@ final class Forwarder implements AutoCloseable {
     private final Set<Socket> scrapes = ConcurrentHashMap.newKeySet();
     private volatile URI target;
     private volatile URI scrapeTarget;
+    private volatile long bytesMax = Long.MAX_VALUE;
 
     Forwarder(TestCluster server) throws IOException {
         target = URI.create(server.clientUrl(0));
@@ -47,6 +50,17 @@ final class Forwarder implements AutoCloseable {
     void redirectScrapes(TestCluster server) throws IOException {
         scrapeTarget = URI.create(server.clientUrl(0));
         closeAll(scrapes);
+    }
+
+    /// Makes every new connection fall silent after so many bytes from the server, like a very slow link.
+    void stallAfter(long bytes) {
+        bytesMax = bytes;
+    }
+
+    /// Ends all connections, and refuses new ones until the next redirection.
+    void cut() throws IOException {
+        redirect("http://127.0.0.1:" + Ports.free());
+        disconnect();
     }
 
     void disconnect() throws IOException {
@@ -80,19 +94,20 @@ final class Forwarder implements AutoCloseable {
             }
             URI to = scrape ? scrapeTarget : target;
             try (Socket server = new Socket(to.getHost(), to.getPort())) {
-                Thread.ofVirtual().start(() -> copy(server, client));
+                Thread.ofVirtual().start(() -> copy(server, client, bytesMax));
                 server.getOutputStream().write(method);
-                copy(client, server);
+                copy(client, server, Long.MAX_VALUE);
             }
         } catch (IOException e) {
             LOG.debug("the target refuses a connection", e);
         }
     }
 
-    private static void copy(Socket from, Socket to) {
+    private static void copy(Socket from, Socket to, long bytesMax) {
         try (to) {
             to.setTcpNoDelay(true);
-            from.getInputStream().transferTo(to.getOutputStream());
+            ByteStreams.limit(from.getInputStream(), bytesMax).transferTo(to.getOutputStream());
+            ByteStreams.exhaust(from.getInputStream());
         } catch (IOException e) {
             LOG.debug("a connection has ended", e);
         }

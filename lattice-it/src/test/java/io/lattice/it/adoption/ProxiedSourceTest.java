@@ -73,17 +73,21 @@ class ProxiedSourceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "NGINX, adds the header `server`",
-        "HAPROXY_HTTP, filters headers",
-        "GRPC_PROXY, renumbers watches"
-    })
+    @CsvSource({"NGINX, adds the header `server`", "GRPC_PROXY, renumbers watches"})
     void theStartIsRefused(Proxy kind, String evidence) throws IOException {
         Trial trial = new Trial(etcd, lattice, "refused");
         insert(kind);
 
         assertThatThrownBy(() -> trial.start("prod")).hasMessageContaining(REFUSED + evidence);
         assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
+    }
+
+    @Test
+    void aProxyThatSpreadsCallsIsRefused() throws IOException {
+        address.redirect(start(Proxy.HAPROXY_HTTP, clusters.plain("two", new EtcdKind(false), 2)));
+
+        assertThatThrownBy(() -> new Trial(etcd, lattice, "refused").start("prod"))
+                .hasMessageContaining(REFUSED + "spreads");
     }
 
     @Test
@@ -120,7 +124,7 @@ class ProxiedSourceTest {
         trial.awaitEqual();
         long copied = trial.status().getRevision();
 
-        insert(Proxy.HAPROXY_HTTP);
+        insert(Proxy.NGINX);
         trial.awaitProblem(REFUSED);
         trial.etcdctl("put", "direct", "1");
 

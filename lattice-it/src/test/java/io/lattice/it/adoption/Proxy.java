@@ -44,7 +44,9 @@ enum Proxy {
             listen etcd
                 mode http
                 bind @address proto h2
+                balance roundrobin
                 server etcd @target proto h2
+                server second @second proto h2
             """;
 
     private static final String HAPROXY_TCP_CONFIG =
@@ -67,7 +69,7 @@ enum Proxy {
                 server etcd @target ssl crt client.crt ca-file ca.crt alpn h2,http/1.1
             """;
 
-    /// Starts the proxy on a loopback port, in front of an etcd's first member. It may not listen yet.
+    /// Starts the proxy on a loopback port, in front of an etcd's first member, or two in HAProxy's `mode http`. It may not listen yet.
     ServerProcess start(int port, TestCluster etcd, Path folder) throws IOException {
         Route route =
                 new Route(
@@ -83,7 +85,12 @@ enum Proxy {
                                     folder.toString(),
                                     "-c",
                                     route.write(NGINX_CONFIG));
-                    case HAPROXY_HTTP -> haproxy(route.write(HAPROXY_HTTP_CONFIG));
+                    case HAPROXY_HTTP ->
+                            haproxy(
+                                    route.write(
+                                            HAPROXY_HTTP_CONFIG.replace(
+                                                    "@second",
+                                                    URI.create(etcd.clientUrl(1)).getAuthority())));
                     case HAPROXY_TCP -> haproxy(route.write(HAPROXY_TCP_CONFIG));
                     case HAPROXY_TLS -> {
                         String tls = Objects.requireNonNull(etcd.tls()).folder().toString();

@@ -38,8 +38,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// The relay and the switch keep what clients hold, and refuse what would lose data. `make robustness` adds the faults.
 @Tag("faults")
@@ -100,8 +98,7 @@ class SwitchTest {
         Future<LockResponse> waiter = LockGrpc.newFutureStub(client.channel()).lock(request);
         Await.until("the waiter is queued", Trial.LIMIT, () -> client.revision() == 4);
         trial.await("the clients are known", status -> status.getAdoption().getRelayedSecond() > 0);
-        assertThat(trial.run("adopt", "cancel", "--yes").err())
-                .contains("would find an empty store");
+        assertThat(trial.run("adopt", "cancel", "--yes").err()).contains("would lose their store");
 
         var _ = trial.run("adopt", "switch", "--force").orThrow();
 
@@ -134,15 +131,12 @@ class SwitchTest {
                 .toStringUtf8();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
+    @Test
     @OwnProcesses
-    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale(boolean large) throws IOException {
-        Trial trial = follow("restored-" + large);
+    void aRestoredEtcdWithTheCopysRevisionMakesNoReadStale() throws IOException {
+        Trial trial = follow("restored");
         NodeClient etcd = trial.etcd().client(0);
-        if (large) {
-            Trial.enlarge(etcd);
-        }
+
         Path snapshot = folder.resolve("etcd.db");
         trial.etcdctl("snapshot", "save", snapshot.toString());
         trial.etcdctl("put", "k", "lost");

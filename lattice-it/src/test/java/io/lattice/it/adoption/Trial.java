@@ -9,9 +9,11 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
+import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.TenantChannels;
 import io.lattice.it.cluster.TestCertificates;
@@ -27,6 +29,7 @@ import io.lattice.proto.admin.TenantName;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
+import io.lattice.proto.etcdserverpb.DowngradeRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
@@ -59,6 +62,26 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
         return source(name, etcd.endpoints())
                 + "tls_ca_path = \"%s\"\ntls_chain_path = \"%s\"\ntls_key_path = \"%s\"\n"
                         .formatted(tls.ca(), tls.clientCertificate(), tls.clientKey());
+    }
+
+    /// Starts one node with an etcd as its source `prod`. More keys of that section, and other sections, may follow.
+    static Trial prepare(
+            Clusters clusters, String name, TestCluster etcd, String endpoints, String more) {
+        return new Trial(
+                etcd,
+                clusters.plain(name, new LatticeKind(source("prod", endpoints) + more), 1),
+                "default");
+    }
+
+    /// Waits until the members of a new etcd have agreed on their version.
+    static void awaitClusterVersion(TestCluster etcd, String program) {
+        if (program.equals("etcd-3.5")) {
+            DowngradeRequest check = DowngradeRequest.newBuilder().setVersion("3.4").build();
+            Await.until(
+                    "the cluster has its version",
+                    LIMIT,
+                    () -> !etcd.client(0).maintenance(30).downgrade(check).getVersion().isEmpty());
+        }
     }
 
     static String tenant(String name) {
@@ -112,6 +135,19 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
     /// Returns a channel to the tenant on one node.
     Channel copy(int node) {
         return TenantChannels.of(lattice, node, tenant);
+    }
+
+    /// Returns what `adopt start` prints before it starts.
+    String findings() {
+        return String.join(
+                "\n",
+                admin().startAdoption(
+                                StartAdoptionRequest.newBuilder()
+                                        .setTenant(tenant)
+                                        .setSource("prod")
+                                        .setCheckOnly(true)
+                                        .build())
+                        .getFindingsList());
     }
 
     void start(String source) {
@@ -230,13 +266,6 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
         return Files.createFile(scratch);
     }
 
-    /// Makes an etcd too large for a snapshot after each interruption.
-    static void enlarge(NodeClient etcd) {
-        for (int i = 0; i < 34; i++) {
-            var _ = etcd.kv(30).put(put("large" + i, 1 << 20).build());
-        }
-    }
-
     /// Raises an etcd's Raft index above a given one, without changing its revision.
     static void passRaftIndex(NodeClient etcd, long index) {
         while (etcd.status().getRaftIndex() <= index) {
@@ -268,7 +297,7 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
     }
 
     /// Replaces the data of a cluster by a snapshot, and gives it the IDs of the followed etcd.
-    void restoreEtcd(Path snapshot, TestCluster target) throws IOException {
+    void restoreEtcd(Path snapshot, TestCluster target, String... options) throws IOException {
         for (int member = 0; member < etcd.size(); member++) {
             List<String> running = commandLine(etcd, member);
             String etcdutl = running.getFirst().replaceFirst(".*/etcd", "etcdutl");
@@ -286,6 +315,7 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
                     .forEach(restore::add);
             Path data = target.node(member).directory().resolve("data");
             restore.add("--data-dir=" + data);
+            restore.addAll(List.of(options));
             target.kill(member);
             TestCluster.deleteTree(data);
             var _ = Command.run(LIMIT, restore).orThrow();

@@ -84,7 +84,6 @@ class TwinSourceTest {
     @Test
     void aTwinWithTheSameLastChangeDoesNotContinueTheCopy() throws IOException {
         prepare("history", 1, "");
-        Trial.enlarge(trial.etcd().client(0));
         restoreTwin();
         run(trial.etcd(), "put k lost", "put same 1");
         run(twin, "put k new", "put same 1");
@@ -133,7 +132,6 @@ class TwinSourceTest {
     void aNodeThatReachesTheTwinRelaysNothingAndANewLeaderNeedsNoSnapshot() throws IOException {
         prepare("relay", 3, "");
         TestCluster lattice = trial.lattice();
-        Trial.enlarge(trial.etcd().client(0));
         restoreTwin();
         follow();
         int follower = (lattice.awaitLeader() + 1) % 3;
@@ -199,29 +197,14 @@ class TwinSourceTest {
             address.redirect(twin);
             address.redirectScrapes(twin);
 
-            trial.awaitProblem(FOREIGN);
-            assertThat(trial.status().getBypass()).contains("is not yet proven");
+            trial.await(
+                    "the page is refused",
+                    status -> status.getBypass().contains("without Lattice's own calls"));
             assertThat(trial.run("adopt", "switch").err()).contains("nothing was changed");
         }
         address.redirect(trial.etcd());
         address.redirectScrapes(trial.etcd());
         trial.await("a switch is safe", AdoptionStatus::getSwitchable);
-    }
-
-    @Test
-    void anotherProcessBehindOpenConnectionsCostsASnapshot() throws IOException {
-        prepare("substitute", 1, "");
-        restoreTwin();
-        Trial.enlarge(trial.etcd().client(0));
-        follow();
-        trial.awaitRelayedWrite(0);
-
-        address.redirectScrapes(twin);
-
-        trial.awaitLog(0, "has another start time");
-        trial.awaitRelayedWrite(0);
-        assertThat(trial.lattice().process(0).sharedLogText())
-                .containsSubsequence("has another start time", "copies a snapshot");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.Residence;
 import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.raft.GroupReplica;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
@@ -21,8 +22,10 @@ record AdoptedTenant(String name, GroupReplica group, Route route, long id, long
 
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(30);
 
-    static AdoptedTenant of(Tenant tenant, GroupReplica group, long id) {
-        return new AdoptedTenant(tenant.name(), group, tenant.route(), id, group.term());
+    static AdoptedTenant of(HostedTenant host, long id) {
+        Tenant tenant = host.tenant();
+        return new AdoptedTenant(
+                tenant.name(), host.group(), tenant.route(), id, host.group().term());
     }
 
     int keyspace() {
@@ -35,6 +38,10 @@ record AdoptedTenant(String name, GroupReplica group, Route route, long id, long
 
     Adoption adoption() {
         return state().residence().getAdoption();
+    }
+
+    SwitchAttempt attempt() {
+        return adoption().getAttempt();
     }
 
     /// Returns the condition on which this thread's long read of a store has to stop.

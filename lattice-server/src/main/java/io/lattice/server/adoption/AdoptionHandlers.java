@@ -22,6 +22,7 @@ import io.lattice.server.admin.TenantDirectory;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 
 /// Serves the administrators' calls about adoptions, for the tenants that this node hosts. Thread-safe.
@@ -37,6 +38,10 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
                 GroupsGrpc.getStartAdoptionMethod(),
                 (request, deadline) -> {
                     HostedTenant tenant = current(request.getTenant(), deadline);
+                    if (request.getCheckOnly()) {
+                        List<String> findings = starts.preview(tenant, request);
+                        return status(tenant).toBuilder().addAllFindings(findings).build();
+                    }
                     starts.start(tenant, request);
                     return status(tenant);
                 });
@@ -86,7 +91,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         if (state.isFollowing() && !request.getForce()) {
             if (AdoptionVerdict.hasClients(adoption)) {
                 throw refusal(
-                        "nothing was changed: clients have tried to write or to renew leases through Lattice in the last %d s, and would find an empty store. Point them back to etcd, or add --force"
+                        "nothing was changed: clients have used the copy in the last %d s, and would lose their store. Point them back to etcd, or add --force"
                                 .formatted(AdoptionVerdict.RELAYED_SECONDS));
             }
             if (adoption.getAbortedFencesCount() > 0) {
@@ -98,7 +103,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             requireSaved(tenant, deadline);
         }
         if (tenant.state().isAdopting()) {
-            var _ = AdoptedTenant.of(tenant.tenant(), tenant.group(), request.getId()).cancelSome();
+            var _ = AdoptedTenant.of(tenant, request.getId()).cancelSome();
         }
         return status(tenant);
     }
@@ -136,7 +141,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
                     "nothing was changed: %s. If you know that no client uses etcd directly, add --force"
                             .formatted(status.getBypass()));
         }
-        AdoptedTenant.of(tenant.tenant(), tenant.group(), adoption.getId())
+        AdoptedTenant.of(tenant, adoption.getId())
                 .advance(
                         SwitchAttempt.newBuilder()
                                 .setFence(request.getFence())
@@ -150,6 +155,9 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         HostedTenant tenant = current(request.getTenant(), deadline);
         AdoptionStatus status = status(tenant);
         Adoption adoption = status.getAdoption();
+        if (status.getClosed()) {
+            return forget(tenant, adoption);
+        }
         if (!status.hasAdoption()) {
             return status;
         }
@@ -176,11 +184,14 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
                         SourceFence.seal(member, adoption.getAttempt());
                     });
         }
-        var _ =
-                AdoptedTenant.of(tenant.tenant(), tenant.group(), adoption.getId())
-                        .apply(
-                                AdoptionStep.newBuilder()
-                                        .setFinish(AdoptionStep.Finish.getDefaultInstance()));
+        return forget(tenant, adoption);
+    }
+
+    private static AdoptionStatus forget(HostedTenant tenant, Adoption adoption)
+            throws InterruptedException {
+        AdoptionStep.Builder step =
+                AdoptionStep.newBuilder().setFinish(AdoptionStep.Finish.getDefaultInstance());
+        var _ = AdoptedTenant.of(tenant, adoption.getId()).apply(step);
         return status(tenant);
     }
 

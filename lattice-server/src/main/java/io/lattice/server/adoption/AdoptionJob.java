@@ -33,8 +33,12 @@ final class AdoptionJob implements Runnable {
     private final IntPredicate overQuota;
     private final SourceSnapshots snapshots;
     private final AdoptionReporter reporter;
+    private final HashComparer hashes;
     private Duration pause = PAUSE_MIN;
     private String lastEndpoint = "";
+
+    /// The revision after which a watch has failed to deliver the changes.
+    private long undeliveredAfter = -1;
 
     AdoptionJob(
             AdoptedTenant tenant,
@@ -47,8 +51,12 @@ final class AdoptionJob implements Runnable {
         this.overQuota = overQuota;
         this.snapshots =
                 new SourceSnapshots(
-                        resources.scratch(), () -> AdoptionVerdict.hasClients(tenant.adoption()));
+                        resources.scratch(),
+                        () ->
+                                tenant.state().hasSwitched()
+                                        || AdoptionVerdict.hasClients(tenant.adoption()));
         this.reporter = new AdoptionReporter(tenant);
+        this.hashes = new HashComparer(tenant, snapshots, reporter);
     }
 
     @Override
@@ -76,6 +84,9 @@ final class AdoptionJob implements Runnable {
                 throw new InterruptedException(e.getMessage());
             }
             report(e);
+            if (SourceException.remedyOf(e) == SourceException.Remedy.SNAPSHOT) {
+                undeliveredAfter = tenant.state().revision();
+            }
             abortSwitch(e);
             boolean hasWorked = System.nanoTime() - began > PAUSE_MAX.toNanos();
             Duration longest = SourceMember.isUnauthorized(e) ? LOGIN_PAUSE_MAX : PAUSE_MAX;
@@ -92,7 +103,8 @@ final class AdoptionJob implements Runnable {
         // Only the session that was running when a switch was requested carries it out.
         tenant.abortSwitch("the leader has changed, or following was interrupted");
         Adoption adoption = tenant.adoption();
-        try (SourceCluster source = resources.connect(adoption)) {
+        SourceAccess access = resources.access(adoption);
+        try (SourceCluster source = new SourceCluster(access)) {
             SourceMember member =
                     source.choose(adoption.getClusterId(), lastEndpoint, link.refusals().keySet());
             lastEndpoint = member.endpoint();
@@ -104,11 +116,11 @@ final class AdoptionJob implements Runnable {
                 discardPartialCopy();
                 CopyWriter writer = new CopyWriter(tenant, resources, overQuota);
                 new FollowSession(
-                                tenant, resources, source, member, link, writer, snapshots,
+                                tenant, resources, access, member, link, writer, snapshots, hashes,
                                 reporter)
-                        .run();
+                        .run(writer.revision() != undeliveredAfter);
             }
-            new FormerSource(tenant, member, reporter).run();
+            new FormerSource(tenant, access, member, snapshots, reporter).run();
         }
     }
 

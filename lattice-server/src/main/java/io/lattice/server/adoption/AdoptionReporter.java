@@ -43,25 +43,28 @@ final class AdoptionReporter implements Runnable {
 
     synchronized void update(Consumer<AdoptionReport.Builder> change) {
         change.accept(report);
+        if (!tenant.group().has(FeatureLevel.BRIDGED_GAPS)) {
+            report.clearGivingWay().getDirectBuilder().clearDetails();
+        }
     }
 
     synchronized AdoptionReport latest() {
         return report.build();
     }
 
-    /// Records the hashes that were just compared with those of a member.
+    /// Records the hashes that were just compared with etcd's.
     ///
     /// @param interval the time until the next comparison
-    void noteComparison(HashComparison.Builder found, SourceMember member, Duration interval) {
+    void noteComparison(HashComparison.Builder found, Duration interval) {
         long now = Instant.now().getEpochSecond();
         found.setSecond(now).setNextSecond(now + interval.toSeconds());
         if (found.getOwnHash() == found.getSourceHash()) {
             update(known -> known.setComparison(found).setEqualSecond(now));
             return;
         }
-        if (found.getMembersCount() == 0) {
-            found.addMembersBuilder().setEndpoint(member.endpoint()).setHash(found.getSourceHash());
-        }
+        found.addMembersBuilder()
+                .setEndpoint(latest().getEndpoint())
+                .setHash(found.getSourceHash());
         LOG.error("tenant {}: {}", tenant.name(), AdoptionVerdict.difference(found));
         update(known -> known.setComparison(found));
     }

@@ -56,7 +56,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
                         .setLife(resources.life().id())
                         .setStartedSecond(Instant.now().getEpochSecond());
         var _ =
-                AdoptedTenant.of(tenant.tenant(), tenant.group(), adoption.getId())
+                AdoptedTenant.of(tenant, adoption.getId())
                         .apply(AdoptionStep.newBuilder().setBegin(adoption));
     }
 
@@ -97,9 +97,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
                                 .formatted(voter.nodeId()));
             }
             if (!reply.getProblem().isEmpty()) {
-                throw AdoptionHandlers.refusal(
-                        "node %s cannot follow the source: %s"
-                                .formatted(voter.nodeId(), reply.getProblem()));
+                throw cannotFollow(voter.nodeId(), reply.getProblem());
             }
             clusterIds.add(reply.getClusterId());
         }
@@ -113,35 +111,58 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
 
     /// Finds out whether this node could follow a source.
     CheckSourceReply check(StartAdoptionRequest request) throws InterruptedException {
-        try (SourceCluster source =
-                resources.connect(Adoption.newBuilder().setSource(request.getSource()).build())) {
-            List<SourceCluster.Survey> all = source.survey(SourceMember.CALL_TIMEOUT);
-            SourceCluster.Survey first = all.getFirst();
-            for (SourceCluster.Survey found : all) {
-                if (!found.problem().isEmpty()) {
-                    throw new SourceException(found.problem());
-                }
-                new ProxyCheck(found.member()).run();
-                if (found.clusterId() != first.clusterId()) {
-                    throw new SourceException(
-                            "found %s and %s in different clusters; allowed members of one"
-                                    .formatted(
-                                            first.member().endpoint(), found.member().endpoint()));
-                }
-            }
-            requireFit(
-                    directory.hosted(request.getTenant()).tenant(), first.member(), first.status());
-            return CheckSourceReply.newBuilder().setClusterId(first.clusterId()).build();
+        try (SourceCluster source = connect(request)) {
+            long clusterId = survey(source, request).clusterId();
+            return CheckSourceReply.newBuilder().setClusterId(clusterId).build();
         } catch (IOException | StatusRuntimeException e) {
             return CheckSourceReply.newBuilder().setProblem(SourceException.describe(e)).build();
         }
     }
 
+    /// Returns what this node finds in a source, or nothing if the tenant cannot begin to follow one.
+    List<String> preview(HostedTenant tenant, StartAdoptionRequest request)
+            throws InterruptedException {
+        if (tenant.state().isArriving() || !tenant.state().isUnused()) {
+            return List.of();
+        }
+        try (SourceCluster source = connect(request)) {
+            return SourceFindings.of(source.access(), survey(source, request));
+        } catch (IOException | StatusRuntimeException e) {
+            throw cannotFollow(resources.nodeId(), SourceException.describe(e));
+        }
+    }
+
+    private static StatusRuntimeException cannotFollow(String node, String problem) {
+        return AdoptionHandlers.refusal("node " + node + " cannot follow the source: " + problem);
+    }
+
+    private SourceCluster connect(StartAdoptionRequest request) throws IOException {
+        return resources.connect(Adoption.newBuilder().setSource(request.getSource()).build());
+    }
+
+    private SourceCluster.Survey survey(SourceCluster source, StartAdoptionRequest request)
+            throws SourceException, InterruptedException {
+        List<SourceCluster.Survey> all = source.survey(_ -> false);
+        SourceCluster.Survey first = all.getFirst();
+        for (SourceCluster.Survey found : all) {
+            if (!found.problem().isEmpty()) {
+                throw new SourceException(found.problem());
+            }
+            new MemberCheck(found.member()).requireNoProxy();
+            if (found.clusterId() != first.clusterId()) {
+                throw new SourceException(
+                        "found %s and %s in different clusters; allowed members of one"
+                                .formatted(first.member().endpoint(), found.member().endpoint()));
+            }
+        }
+        requireFit(directory.hosted(request.getTenant()).tenant(), first.member(), first.status());
+        return first;
+    }
+
     private void requireFit(Tenant tenant, SourceMember member, StatusResponse status)
             throws SourceException {
-        String alarms = SourceCluster.alarms(status);
-        if (!alarms.isEmpty()) {
-            throw new SourceException("found the alarm %s in etcd; allowed none".formatted(alarms));
+        if (SourceFence.count(status) > 0) {
+            throw new SourceException("found the alarm CORRUPT in etcd; allowed at most NOSPACE");
         }
         member.requireRoot();
         long quota = tenant.quota().storedBytes();

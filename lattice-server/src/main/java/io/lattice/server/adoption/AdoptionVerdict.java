@@ -1,6 +1,7 @@
 package io.lattice.server.adoption;
 
 import io.lattice.proto.admin.AdoptionStatus;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.DirectClients;
@@ -11,7 +12,6 @@ import io.lattice.server.time.Moments;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.stream.Collectors;
 
 /// Judges an adoption by its replicated state, for the commands and the metrics alike.
 public final class AdoptionVerdict {
@@ -21,8 +21,10 @@ public final class AdoptionVerdict {
 
     private static final long PROBLEM_LAG_SECONDS = 60;
 
-    /// How long a comparison may be overdue.
+    /// How long a comparison may be overdue, and how long while it gives way to etcd.
     private static final long OVERDUE_SECONDS = 900;
+
+    private static final long POSTPONED_SECONDS = 86_400;
 
     /// How long no client may have bypassed the relay before a switch, and how old that knowledge may be.
     private static final long QUIET_SECONDS = 10;
@@ -32,7 +34,20 @@ public final class AdoptionVerdict {
     /// A tenant whose last relayed call is older than this counts as having no clients.
     static final long RELAYED_SECONDS = 30;
 
+    /// The lag from which nothing is relayed, and the lag from which a failure counts as the loss of etcd.
+    static final long LAG_SECONDS_MAX = 30;
+
+    private static final long FAILING_LAG_SECONDS_MAX = 10;
+
     private AdoptionVerdict() {}
+
+    /// Returns whether a copy has lost touch with etcd, so that its watchers may miss changes.
+    static boolean isCutOff(Keyspace state) {
+        AdoptionReport report = state.residence().getAdoption().getReport();
+        long lag = Instant.now().getEpochSecond() - report.getCurrentSecond();
+        long lagMax = report.getFailure().isEmpty() ? LAG_SECONDS_MAX : FAILING_LAG_SECONDS_MAX;
+        return report.getStopped() || lag > lagMax;
+    }
 
     /// Describes a tenant at present, without its size.
     public static AdoptionStatus of(String tenant, Keyspace state) {
@@ -43,7 +58,7 @@ public final class AdoptionVerdict {
         AdoptionStatus.Builder status =
                 AdoptionStatus.newBuilder().setTenant(tenant).setRevision(state.revision());
         if (!state.residence().hasAdoption()) {
-            return status.build();
+            return status.setClosed(state.isClosedCopy()).build();
         }
         Adoption adoption = state.residence().getAdoption();
         AdoptionReport report = adoption.getReport();
@@ -103,7 +118,7 @@ public final class AdoptionVerdict {
                 .build();
     }
 
-    /// Returns whether clients have recently written or renewed leases through the relay.
+    /// Returns whether clients have recently used the copy.
     static boolean hasClients(Adoption adoption) {
         return Instant.now().getEpochSecond() - adoption.getRelayedSecond() < RELAYED_SECONDS;
     }
@@ -111,12 +126,11 @@ public final class AdoptionVerdict {
     /// Returns why a client may be bypassing the relay, or an empty string.
     static String bypass(DirectClients direct, long now) {
         if (!direct.getFailure().isEmpty()) {
-            return "etcd's metrics cannot show whether clients bypass Lattice: "
-                    + direct.getFailure();
+            return "clients may bypass Lattice: " + direct.getFailure();
         }
         if (direct.getCalls() > 0 || direct.getStreams() > 0) {
-            return "clients bypass Lattice: found %d recent calls and %d open streams in etcd; allowed none"
-                    .formatted(direct.getCalls(), direct.getStreams());
+            return "clients bypass Lattice: found %d recent calls and %d open streams in etcd; allowed none%s"
+                    .formatted(direct.getCalls(), direct.getStreams(), direct.getDetails());
         }
         return now - direct.getCheckedSecond() > CHECKED_SECONDS
                         || direct.getCheckedSecond() - direct.getQuietSecond() < QUIET_SECONDS
@@ -140,7 +154,8 @@ public final class AdoptionVerdict {
         if (!report.getFailure().isEmpty()) {
             return report.getFailure();
         }
-        if (!report.getAlarm().isEmpty()) {
+        // A full etcd can be followed, and a switch is its cure.
+        if (report.getAlarm().contains(AlarmType.CORRUPT.name())) {
             return "etcd has the alarm " + report.getAlarm();
         }
         if (lag > PROBLEM_LAG_SECONDS) {
@@ -150,7 +165,8 @@ public final class AdoptionVerdict {
         if (!report.getCheckFailure().isEmpty()) {
             return "the comparison fails: " + report.getCheckFailure();
         }
-        return report.hasComparison() && now > comparison.getNextSecond() + OVERDUE_SECONDS
+        long grace = report.getGivingWay().isEmpty() ? OVERDUE_SECONDS : POSTPONED_SECONDS;
+        return report.hasComparison() && now > comparison.getNextSecond() + grace
                 ? "the hashes have not been compared since "
                         + Moments.format(comparison.getSecond())
                 : "";
@@ -168,17 +184,10 @@ public final class AdoptionVerdict {
 
     /// Describes a comparison whose hashes differ.
     static String difference(HashComparisonOrBuilder comparison) {
-        String members =
-                comparison.getMembersList().stream()
-                        .map(member ->
-                                member.getEndpoint()
-                                        + " has "
-                                        + Integer.toUnsignedString(member.getHash()))
-                        .collect(Collectors.joining(", "));
-        return "the hashes differ at revision %d: the copy has %s, %s"
+        return "the hashes differ at revision %d: the copy has %s, and etcd has %s"
                 .formatted(
                         comparison.getRevision(),
                         Integer.toUnsignedString(comparison.getOwnHash()),
-                        members);
+                        Integer.toUnsignedString(comparison.getSourceHash()));
     }
 }

@@ -1,107 +1,124 @@
 package io.lattice.server.adoption;
 
-import com.google.common.collect.Maps;
 import io.grpc.StatusRuntimeException;
 import io.lattice.proto.etcdserverpb.Member;
+import io.lattice.proto.etcdserverpb.MemberListResponse;
 import io.lattice.proto.store.DirectClients;
 import java.io.IOException;
-import java.util.Collection;
+import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 
-/// Derives the direct clients of an etcd from one reading of its members' counters after the other. The thread of a
-/// [BypassMeter] uses an instance.
+/// Derives the direct clients of an etcd from one reading of its members' counters after the other. One thread uses an
+/// instance.
 final class BypassCount {
     /// A relayed keepalive is a short stream. Only streams that outlast this many pages count.
     private static final int PAGES_MAX = 4;
 
-    private final List<SourceMember> members;
+    private static final String ADVICE =
+            ". List every member's /metrics in the source's metrics_urls; k3s, RKE2 and kubeadm serve them on port 2381";
+
     private final SourceMember followed;
-    private final Metrics metrics;
+    private final Pages pages;
 
-    /// The calls so far by member, or empty if the last check has failed.
-    private Map<String, Long> calls = Map.of();
+    /// The last counters by member, or empty if the last check has failed.
+    private Map<String, EtcdCounters> known = Map.of();
 
-    /// Reads the present counters of a member.
-    interface Metrics {
-        EtcdCounters read(SourceMember member) throws IOException, InterruptedException;
+    /// What etcd's members serve over HTTP.
+    interface Pages {
+        List<URI> urls();
+
+        EtcdCounters read(URI url) throws IOException, InterruptedException;
+
+        boolean mayHaveV2Keys(SourceMember member) throws IOException, InterruptedException;
     }
 
-    BypassCount(List<SourceMember> members, SourceMember followed, Metrics metrics) {
-        this.members = members;
+    BypassCount(SourceMember followed, Pages pages) {
         this.followed = followed;
-        this.metrics = metrics;
+        this.pages = pages;
     }
 
     /// Reads all members, and returns what has happened since the last result.
     DirectClients check(DirectClients last, long now) throws InterruptedException {
         DirectClients.Builder found =
                 DirectClients.newBuilder().setCheckedSecond(now).setQuietSecond(now);
-        Map<String, Long> before = calls;
+        Map<String, EtcdCounters> read = new HashMap<>();
         try {
-            for (EtcdCounters member : readAll()) {
-                long known = before.getOrDefault(member.member(), member.calls());
-                // A member that has restarted counts from 0.
-                found.setCalls(
-                                found.getCalls()
-                                        + member.calls()
-                                        - (member.calls() < known ? 0 : known))
-                        .setStreams(found.getStreams() + member.streams());
-            }
-        } catch (IOException | StatusRuntimeException e) {
-            calls = Map.of();
-            return found.setFailure(SourceException.describe(e)).build();
+            readAll(found, read);
+        } catch (IOException e) {
+            found.setFailure(SourceException.describe(e) + ADVICE);
+        } catch (StatusRuntimeException e) {
+            found.setFailure(SourceException.describe(e));
         }
-        if (found.getCalls() == 0
-                && found.getStreams() == 0
-                && before.keySet().equals(calls.keySet())) {
+        if (found.getCalls() + found.getStreams() == 0
+                && found.getFailure().isEmpty()
+                && known.keySet().equals(read.keySet())) {
             found.setQuietSecond(last.getQuietSecond());
         }
-        return found.build();
+        known = found.getFailure().isEmpty() ? read : Map.of();
+        return found.setDetails(SourceException.line(found.getDetails())).build();
     }
 
-    /// Returns the counters of all members, and remembers their calls.
-    private Collection<EtcdCounters> readAll() throws IOException, InterruptedException {
-        Map<String, EtcdCounters> all = new HashMap<>();
-        for (SourceMember member : members) {
-            EtcdCounters counters = read(member);
-            all.merge(
-                    counters.member(),
-                    counters,
-                    (one, other) -> one.streams() < other.streams() ? one : other);
+    private void readAll(DirectClients.Builder found, Map<String, EtcdCounters> read)
+            throws IOException, InterruptedException {
+        if (pages.mayHaveV2Keys(followed)) {
+            found.setFailure(
+                    "found keys or a login in etcd's v2 API, which Lattice neither copies nor fences; allowed none, so move those clients to v3 and delete the keys");
+            return;
         }
-        for (Member member : followed.members()) {
-            if (all.values().stream().noneMatch(counters -> counters.isOf(member.getID()))) {
-                throw unmetered(member);
+        MemberListResponse list = followed.members();
+        String followedId = Long.toHexString(list.getHeader().getMemberId());
+        for (URI url : pages.urls()) {
+            EtcdCounters counters = pages.read(url);
+            boolean isFollowed = counters.member().equals(followedId);
+            if (isFollowed && !counters.knowsAdoption()) {
+                throw new SourceException(
+                        "%s: found metrics without Lattice's own calls; allowed those of the followed etcd"
+                                .formatted(url));
+            }
+            if (read.putIfAbsent(counters.member(), counters) == null) {
+                add(found, url, counters, isFollowed);
             }
         }
-        calls = Map.copyOf(Maps.transformValues(all, EtcdCounters::calls));
-        return all.values();
-    }
-
-    private static SourceException unmetered(Member member) {
-        String name = "%x %s".formatted(member.getID(), member.getName()).strip();
-        return new SourceException(
-                member.getIsLearner()
-                        ? "found the learner %s; allowed only voting members, so promote or remove it"
-                                .formatted(name)
-                        : "found no endpoint for the member %s; allowed a source that lists every member"
-                                .formatted(name));
-    }
-
-    private EtcdCounters read(SourceMember member) throws IOException, InterruptedException {
-        long own = member.equals(followed) ? 1 : 0;
-        long streams = Long.MAX_VALUE;
-        for (int pages = 1; ; pages++) {
-            EtcdCounters counters = metrics.read(member);
-            streams = Math.clamp(counters.streams() - own, 0, streams);
-            // A client that makes calls is found anyway, so etcd is spared further pages.
-            boolean called =
-                    counters.calls() > calls.getOrDefault(counters.member(), Long.MAX_VALUE);
-            if (streams == 0 || called || pages == PAGES_MAX) {
-                return new EtcdCounters(counters.member(), counters.calls(), streams);
+        for (Member member : list.getMembersList()) {
+            if (!read.containsKey(Long.toHexString(member.getID()))) {
+                String role = member.getIsLearner() ? "learner" : "member";
+                throw new SourceException(
+                        "found no metrics of the %s %x %s; allowed only members whose clients can be counted"
+                                .formatted(role, member.getID(), member.getName()));
             }
         }
+    }
+
+    private void add(
+            DirectClients.Builder found, URI url, EtcdCounters counters, boolean isFollowed)
+            throws IOException, InterruptedException {
+        Map<String, Long> before = known.getOrDefault(counters.member(), counters).calls();
+        Map<String, Long> calls = new TreeMap<>(counters.calls());
+        // A member that has restarted counts from 0.
+        before.forEach((kind, old) ->
+                calls.computeIfPresent(kind, (_, all) -> all < old ? all : all - old));
+        calls.values().removeIf(count -> count == 0);
+        Map<String, Long> streams = foreignStreams(counters, isFollowed);
+        // A client that makes calls is found anyway, so etcd is spared further pages.
+        for (int page = 1; page < PAGES_MAX && calls.isEmpty() && !streams.isEmpty(); page++) {
+            streams.keySet().retainAll(foreignStreams(pages.read(url), isFollowed).keySet());
+        }
+        calls.values().forEach(count -> found.setCalls(found.getCalls() + count));
+        streams.values().forEach(count -> found.setStreams(found.getStreams() + count));
+        StringJoiner details = new StringJoiner(", ", ". " + url + " has ", "").setEmptyValue("");
+        calls.forEach((kind, count) -> details.add(count + " " + kind));
+        streams.forEach((method, count) -> details.add(count + " open " + method));
+        found.setDetails(found.getDetails() + details);
+    }
+
+    private static Map<String, Long> foreignStreams(EtcdCounters counters, boolean isFollowed) {
+        Map<String, Long> streams = new TreeMap<>(counters.streams());
+        streams.computeIfPresent("Watch", (_, count) -> isFollowed ? count - 1 : count);
+        streams.values().removeIf(count -> count == 0);
+        return streams;
     }
 }

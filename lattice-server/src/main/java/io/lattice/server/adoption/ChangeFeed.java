@@ -1,5 +1,6 @@
 package io.lattice.server.adoption;
 
+import io.grpc.Status;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.mvccpb.Event;
@@ -22,11 +23,6 @@ final class ChangeFeed implements Closeable {
     private volatile long receivedRevision;
     private volatile long receivedNanos = System.nanoTime();
     private Revision last = new Revision(0, 0);
-
-    /// Some consecutive changes.
-    ///
-    /// @param complete whether the last of them ends its revision
-    record Batch(List<KeyChange> changes, boolean complete) {}
 
     private ChangeFeed(SourceMember.Watch watch, EventSpool spool) {
         this.watch = watch;
@@ -76,13 +72,12 @@ final class ChangeFeed implements Closeable {
         return Duration.ofNanos(System.nanoTime() - receivedNanos);
     }
 
-    /// Takes about as many waiting changes as fit into one part. The batch is empty if none comes in time.
+    /// Takes about as many waiting changes as fit into one part. They end with a whole revision, if any come in time.
     ///
     /// @throws IOException if the watch has ended, and all its changes were taken
-    Batch take(Duration timeout) throws IOException, InterruptedException {
+    List<KeyChange> take(Duration timeout) throws IOException, InterruptedException {
         Exception ended = failure;
         List<KeyChange> changes = new ArrayList<>();
-        boolean complete = true;
         long bytes = 0;
         while (bytes < CopyWriter.PART_BYTES / 2) {
             WatchResponse response = spool.poll(changes.isEmpty() ? timeout : Duration.ZERO);
@@ -90,13 +85,16 @@ final class ChangeFeed implements Closeable {
                 break;
             }
             response.getEventsList().forEach(event -> changes.add(change(event)));
-            complete = !response.getFragment();
             bytes += response.getSerializedSize();
         }
         if (changes.isEmpty() && ended != null) {
-            throw new IOException(SourceException.describe(ended), ended);
+            boolean tooLarge =
+                    Status.fromThrowable(ended).getCode() == Status.Code.RESOURCE_EXHAUSTED;
+            throw new SourceException(
+                    tooLarge ? SourceException.Remedy.SNAPSHOT : SourceException.Remedy.RETRY,
+                    SourceException.describe(ended));
         }
-        return new Batch(changes, complete);
+        return changes;
     }
 
     /// An event's place among those of its revision is its sub-revision.

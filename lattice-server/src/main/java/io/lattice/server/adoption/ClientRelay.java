@@ -8,9 +8,8 @@ import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.gateway.rpc.CommandResponder;
+import io.lattice.gateway.rpc.Authority;
 import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.gateway.rpc.EtcdRelay;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.Proposals;
 import io.lattice.gateway.rpc.Reply;
@@ -20,34 +19,33 @@ import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.store.Adoption;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
+import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Outcome;
-import io.lattice.statemachine.txn.Refusal;
-import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Relays the calls of one Raft group's clients to the etcds that their tenants follow. Each call gets a virtual thread,
 /// on which it is a [RelayedCall]. Responses get this node's header, so clients see one cluster before and after the
 /// switch. Thread-safe.
-public final class ClientRelay implements EtcdRelay {
+public final class ClientRelay implements Authority {
     private static final Logger LOG = LoggerFactory.getLogger(ClientRelay.class);
 
-    /// The pause between two calls of [#poll].
-    public static final Duration POLL_PAUSE = Duration.ofSeconds(5);
+    /// The pause between two records of a tenant's clients.
+    private static final long RECORD_SECONDS = 5;
 
     /// The limit on the values that one tenant's calls in flight can return, because etcd's responses are held whole.
     /// Each call counts at least one, and at most half of the limit. Further calls wait.
@@ -61,7 +59,7 @@ public final class ClientRelay implements EtcdRelay {
     private final PerKeyspace<Semaphore> inFlight =
             new PerKeyspace<>(_ -> new Semaphore(IN_FLIGHT_MAX, true));
 
-    /// The keyspaces that have had a write or a keepalive since the last poll.
+    /// The keyspaces that have had a client since the last record.
     private final Set<Integer> used = ConcurrentHashMap.newKeySet();
 
     private interface Work {
@@ -84,22 +82,30 @@ public final class ClientRelay implements EtcdRelay {
         this.timeout = timeout;
     }
 
-    @Override
-    public void confirmUsers(
+    /// Runs `confirmed` once etcd has shown that it still has these users. The other calls check that themselves.
+    ///
+    /// @param optional whether the call goes on if etcd cannot be asked
+    void confirmUsers(
             int keyspace,
             AuthState users,
             boolean optional,
-            @Nullable String login,
             Runnable confirmed,
             Consumer<StatusRuntimeException> refused) {
-        boolean own = resources.owns(group.keyspace(keyspace).residence().getAdoption());
         start(
                 keyspace,
                 refused,
                 (call, _) -> {
-                    call.confirmUsers(users, optional, login, own);
+                    call.confirmUsers(users, optional);
                     confirmed.run();
                 });
+    }
+
+    /// Returns whether a keyspace follows an etcd that this node or its leader cannot reach.
+    public boolean isCutOff(int keyspace) {
+        Keyspace state = group.keyspace(keyspace);
+        Optional<SourceLink> link = resources.links().find(state.residence().getAdoption().getId());
+        return state.isFollowing()
+                && (AdoptionVerdict.isCutOff(state) || link.filter(SourceLink::isOpen).isEmpty());
     }
 
     @Override
@@ -115,18 +121,26 @@ public final class ClientRelay implements EtcdRelay {
     }
 
     @Override
-    public void write(Command command, CommandResponder<?> answer) {
-        used.add(command.getKeyspace());
+    public void write(
+            Command command, Reply<?> reply, Proposer.Completion completion, Runnable onRefusal) {
         startLimited(
                 command.getKeyspace(),
                 RelayedWrite.values(command, IN_FLIGHT_MAX / 2),
-                answer.reply(),
+                failure -> {
+                    onRefusal.run();
+                    reply.fail(failure);
+                },
                 (call, _) -> {
                     Message response = withOwnHeader(call.write(command));
-                    answer.done(
-                            new Outcome.Applied(
-                                    response, RelayedCall.header(response).getRevision()));
+                    long revision = RelayedCall.header(response).getRevision();
+                    completion.done(new Outcome.Applied(response, revision));
                 });
+    }
+
+    /// etcd has done that before it responds.
+    @Override
+    public CompletableFuture<Void> compacted(int keyspace, long revision) {
+        return CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -135,11 +149,12 @@ public final class ClientRelay implements EtcdRelay {
             MethodDescriptor<Q, A> method,
             Q request,
             Runnable permit,
-            Reply<A> reply) {
+            Reply<A> reply,
+            Runnable locally) {
         startLimited(
                 keyspace,
                 1,
-                reply,
+                reply::fail,
                 (call, _) -> reply.ok(withOwnHeader(call.ask(method, request, permit))));
     }
 
@@ -147,27 +162,25 @@ public final class ClientRelay implements EtcdRelay {
     public void renew(
             Route route,
             long lease,
-            Caller caller,
             Consumer<AuthState> permit,
             LongConsumer renewed,
-            Runnable switched,
-            Consumer<ProposalFailure> failed) {
-        used.add(route.keyspace());
+            Consumer<ProposalFailure> failed,
+            Runnable locally) {
         start(
                 route.keyspace(),
                 _ -> failed.accept(ProposalFailure.TIMED_OUT),
                 (call, deadline) ->
-                        new RelayedKeepAlive(
-                                        group, route, lease, caller, permit, call::link, deadline)
+                        new RelayedKeepAlive(group, route, lease, permit, call, deadline)
                                 .renew()
-                                .ifPresentOrElse(renewed, switched));
+                                .ifPresentOrElse(renewed, locally));
     }
 
-    private void startLimited(int keyspace, int values, Reply<?> reply, Work work) {
+    private void startLimited(
+            int keyspace, int values, Consumer<StatusRuntimeException> failed, Work work) {
         Semaphore places = inFlight.of(keyspace);
         start(
                 keyspace,
-                reply::fail,
+                failed,
                 (call, deadline) -> {
                     if (!places.tryAcquire(
                             values,
@@ -186,30 +199,10 @@ public final class ClientRelay implements EtcdRelay {
 
     private void start(int keyspace, Consumer<StatusRuntimeException> failed, Work work) {
         Deadline deadline = Blocking.deadline(timeout);
-        Thread.ofVirtual()
-                .name("lattice-adopt-relay")
-                .start(() -> {
-                    try {
-                        work.run(new RelayedCall(group, keyspace, this::link, deadline), deadline);
-                    } catch (InterruptedException e) {
-                        failed.accept(
-                                ErrorMapper.status(ProposalFailure.STOPPED)
-                                        .withCause(e)
-                                        .asRuntimeException());
-                    } catch (RuntimeException e) {
-                        failed.accept(ErrorMapper.status(e).asRuntimeException());
-                    }
-                });
-    }
-
-    private SourceLink link(Adoption adoption) {
-        if (!resources.owns(adoption)) {
-            throw new RefusalException(Refusal.ADOPTING);
-        }
-        return resources
-                .links()
-                .find(adoption.getId())
-                .orElseThrow(() -> new RefusalException(Refusal.FENCED));
+        Blocking.start(
+                "lattice-adopt-relay",
+                () -> work.run(new RelayedCall(group, keyspace, resources, deadline), deadline),
+                failed);
     }
 
     @SuppressWarnings("unchecked") // A message's builder builds its type.
@@ -224,29 +217,34 @@ public final class ClientRelay implements EtcdRelay {
                         .build();
     }
 
-    /// Records which tenants have clients. Must be called periodically.
-    public void poll() {
+    /// Notes that a client has made a call, or keeps a stream open.
+    void noteClient(int keyspace) {
+        used.add(keyspace);
+    }
+
+    /// Records in the log which tenants have clients.
+    void recordClients() {
+        if (used.isEmpty()) {
+            return;
+        }
+        long now = Instant.now().getEpochSecond();
         for (Tenant tenant : tenants.get()) {
-            Keyspace state = group.keyspace(tenant.keyspace());
-            if (used.remove(tenant.keyspace()) && state.isAdopting()) {
-                noteClients(tenant, state.residence().getAdoption().getId());
+            if (used.remove(tenant.keyspace())) {
+                Adoption adoption = group.keyspace(tenant.keyspace()).residence().getAdoption();
+                if (now - adoption.getRelayedSecond() >= RECORD_SECONDS) {
+                    recordClients(tenant, adoption.getId(), now);
+                }
             }
         }
     }
 
-    private void noteClients(Tenant tenant, long adoption) {
-        AdoptionStep.Builder step =
-                AdoptionStep.newBuilder()
-                        .setId(adoption)
-                        .setRelayedSecond(Instant.now().getEpochSecond());
+    private void recordClients(Tenant tenant, long adoption, long now) {
+        AdoptionStep.Builder step = AdoptionStep.newBuilder().setId(adoption).setRelayedSecond(now);
         var _ =
                 Proposals.propose(group, tenant.route().command().setAdoptionStep(step).build())
                         .whenComplete((_, e) -> {
                             if (e != null) {
-                                LOG.debug(
-                                        "the clients of tenant {} are recorded at their next call",
-                                        tenant.name(),
-                                        e);
+                                LOG.debug("the clients are recorded at their next call", e);
                             }
                         });
     }

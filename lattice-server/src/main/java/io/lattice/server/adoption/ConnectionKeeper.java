@@ -1,104 +1,29 @@
 package io.lattice.server.adoption;
 
-import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.store.Adoption;
-import io.lattice.proto.store.AdoptionReport;
-import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Keeps a connection to one endpoint of a followed etcd open and proven, even without clients. The proof then outlasts
-/// the loss of a member on either side. One thread runs it until it is interrupted, and any thread may query it.
-final class ConnectionKeeper implements Runnable {
+/// the loss of a member on either side. One thread runs it until it is interrupted.
+record ConnectionKeeper(
+        AdoptedTenant tenant, AdoptionResources resources, URI endpoint, SourceLink link)
+        implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionKeeper.class);
 
     private static final Duration POLL_PAUSE = Duration.ofMillis(250);
-    private static final Duration HEARTBEAT_PAUSE = Duration.ofSeconds(1);
+    private static final int HEARTBEAT_POLLS = 20;
+    private static final int URGENT_HEARTBEAT_POLLS = 2;
     private static final Duration RECONNECT_PAUSE = Duration.ofMillis(500);
 
     /// The pause after a member that responds but cannot be used, because a login costs etcd much CPU time.
     private static final Duration REFUSED_PAUSE = Duration.ofSeconds(4);
-
-    private final AdoptedTenant tenant;
-    private final AdoptionResources resources;
-    private final URI endpoint;
-    private final ProvenConnections proven;
-    private final AtomicBoolean shutOut;
-    private volatile @Nullable Kept kept;
-
-    /// Why the endpoint responds but cannot be used, or null.
-    private volatile @Nullable String refusal;
-
-    /// The process of the first connection that [#noteProcess] has replaced since the last snapshot, or null.
-    private volatile @Nullable SourceProcess displaced;
-
-    /// A connection, and the process to which it led at first.
-    record Kept(SourceConnection connection, Optional<SourceProcess> process) {}
-
-    /// Creates the keeper.
-    ///
-    /// @param shutOut receives whether etcd refuses Lattice's credentials
-    ConnectionKeeper(
-            AdoptedTenant tenant,
-            AdoptionResources resources,
-            URI endpoint,
-            ProvenConnections proven,
-            AtomicBoolean shutOut) {
-        this.tenant = tenant;
-        this.resources = resources;
-        this.endpoint = endpoint;
-        this.proven = proven;
-        this.shutOut = shutOut;
-    }
-
-    /// Returns the open connection, which may be unproven.
-    Optional<Kept> current() {
-        return Optional.ofNullable(kept).filter(found -> found.connection().isOpen());
-    }
-
-    Optional<String> refusal() {
-        return Optional.ofNullable(refusal);
-    }
-
-    String endpoint() {
-        return endpoint.toString();
-    }
-
-    /// Replaces the connection if its member now appears as another process, so that the new one is proven or refused.
-    void noteProcess(SourceProcess found) {
-        current()
-                .ifPresent(open -> {
-                    SourceProcess known = open.process().orElse(null);
-                    if (known == null
-                            || (known.member().equals(found.member()) && !known.equals(found))) {
-                        if (displaced == null) {
-                            displaced = known;
-                        }
-                        open.connection().abandon();
-                    }
-                });
-    }
-
-    /// Returns the open connection if its process has taken another's place although no connection had ended.
-    Optional<Kept> substitute() {
-        SourceProcess former = displaced;
-        return current()
-                .filter(open -> former != null && !open.process().equals(Optional.of(former)));
-    }
-
-    void acceptSubstitute() {
-        displaced = null;
-    }
 
     @Override
     public void run() {
@@ -126,69 +51,57 @@ final class ConnectionKeeper implements Runnable {
             return POLL_PAUSE;
         } catch (IOException | RuntimeException e) {
             LOG.debug("no calls are relayed to {}", endpoint, e);
-            boolean unauthorized = SourceMember.isUnauthorized(e);
-            if (unauthorized) {
-                shutOut.set(true);
+            if (SourceMember.isUnauthorized(e)) {
+                link.setShutOut(true);
             } else if (e instanceof StatusRuntimeException) {
-                refusal = null;
+                link.refusals().remove(endpoint.toString());
                 return RECONNECT_PAUSE;
             }
             String reason = SourceException.describe(e);
-            if (refusal == null) {
+            if (link.refusals().put(endpoint.toString(), reason) == null) {
                 LOG.warn("tenant {} cannot relay to an endpoint: {}", tenant.name(), reason);
             }
-            refusal = reason;
             return REFUSED_PAUSE;
         }
     }
 
     /// Reads the files again, so that new credentials need no restart.
     private void connect() throws IOException, InterruptedException {
-        SourceAccess access = resources.access(tenant.adoption());
-        SourceMember member = access.connect(endpoint);
+        SourceMember member = resources.access(tenant.adoption()).connect(endpoint);
         try {
-            member.awaitConnection(SourceMember.CALL_TIMEOUT);
-            SourceConnection connection = new SourceConnection(member);
-            try {
-                keep(connection, access);
-            } finally {
-                connection.abandon();
-            }
+            var _ = new MemberCheck(member).requireVoter();
+            keep(new SourceConnection(member));
         } finally {
             member.closeGracefully();
         }
     }
 
-    private void keep(SourceConnection connection, SourceAccess access)
-            throws SourceException, InterruptedException {
+    private void keep(SourceConnection connection) throws SourceException, InterruptedException {
         SourceMember member = connection.member();
-        long openedSecond = Instant.now().getEpochSecond();
         long index = tenant.adoption().getReport().getRaftIndex();
-        member.logIn();
-        new ProxyCheck(member).run();
+        new MemberCheck(member).requireNoProxy();
         var _ = member.position(tenant.state().auth().enabled(), SourceMember.CALL_TIMEOUT);
-        shutOut.set(false);
-        index = requireIndex(member, index);
-        kept = new Kept(connection, access.process(member));
+        link.setShutOut(false);
+        index = requireIndex(connection, index);
 
-        Deadline heartbeat = Blocking.deadline(HEARTBEAT_PAUSE);
-        while (connection.isOpen() && mayCall()) {
+        for (long polls = 1; connection.isOpen() && mayCall(); polls++) {
             if (tenant.state().isFollowing()) {
-                prove(connection, openedSecond);
-                connection.noteCompared();
+                prove(connection);
+                link.offer(connection);
             }
-            if (heartbeat.isExpired()) {
-                // This finds a dead connection, and a member that an unrecognised proxy replaced.
-                index = requireIndex(member, index);
-                heartbeat = Blocking.deadline(HEARTBEAT_PAUSE);
+            // Relayed clients wait until the leader has left a blocked member.
+            boolean urgent =
+                    tenant.group().isReadyLeader() && AdoptionVerdict.hasClients(tenant.adoption());
+            if (polls % (urgent ? URGENT_HEARTBEAT_POLLS : HEARTBEAT_POLLS) == 0) {
+                index = requireIndex(connection, index);
             }
             Thread.sleep(POLL_PAUSE);
         }
     }
 
     /// Returns the member's Raft index, after checking its cluster ID and that it has reached an earlier index.
-    private long requireIndex(SourceMember member, long reached) throws SourceException {
-        StatusResponse status = member.statusIn(tenant.adoption().getClusterId());
+    private long requireIndex(SourceConnection connection, long reached) throws SourceException {
+        StatusResponse status = connection.heartbeat(tenant.adoption().getClusterId());
         if (status.getRaftIndex() < reached) {
             throw new SourceException(
                     "%s: found the Raft index %d, as after a restore; allowed %d or more"
@@ -197,22 +110,14 @@ final class ConnectionKeeper implements Runnable {
         return status.getRaftIndex();
     }
 
-    private void prove(SourceConnection connection, long openedSecond)
-            throws SourceException, InterruptedException {
-        AdoptionReport report = tenant.adoption().getReport();
-        long lineage = report.getLineage();
-        if (proven.contains(connection, lineage)) {
-            return;
-        }
-        // An older leader proves nothing. Its later report at least rules out a restore in place.
-        boolean vouched =
-                tenant.group().featureLevel() == FeatureLevel.ADOPTIONS
-                        && report.getCurrentSecond() > openedSecond;
-        if (proven.isInStep(connection, lineage) || vouched) {
+    private void prove(SourceConnection connection) throws SourceException, InterruptedException {
+        ProvenConnections proven = link.proven();
+        long lineage = tenant.adoption().getReport().getLineage();
+        if (!proven.contains(connection, lineage) && proven.isInStep(connection, lineage)) {
             // This node may still lack the users of the snapshot with which the lineage began.
             Blocking.catchUp(tenant.group(), Blocking.deadline(SourceMember.CALL_TIMEOUT));
             proven.add(connection, lineage);
-            refusal = null;
+            link.refusals().remove(endpoint.toString());
             LOG.info("tenant {} can relay to {}", tenant.name(), endpoint);
         }
     }

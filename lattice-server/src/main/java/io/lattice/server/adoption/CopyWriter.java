@@ -1,16 +1,17 @@
 package io.lattice.server.adoption;
 
+import com.google.protobuf.ByteString;
 import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.LeaseTtl;
 import io.lattice.proto.history.Users;
+import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.PortableChanges;
-import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.transfer.HistoryExport;
 import io.lattice.statemachine.transfer.UserRecords;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /// Appends etcd's records to the copy, in parts that each become one command. Once the first copy is complete, it
 /// skips what the copy has, and refuses changes that do not continue it. One thread uses a writer until it fails.
@@ -36,8 +36,8 @@ final class CopyWriter {
     private final List<HistoryRecord> part = new ArrayList<>();
     private final List<Long> endedLeases = new ArrayList<>();
 
-    /// The revision within which the copy ended when this writer began, until etcd has repeated it.
-    private @Nullable PartialRevision partial;
+    /// Whether the records up to the next boundary follow a gap.
+    private boolean bridging;
 
     private Residence residence;
     private Revision last;
@@ -47,35 +47,10 @@ final class CopyWriter {
         this.tenant = tenant;
         this.resources = resources;
         this.overQuota = overQuota;
-        try (ReadView view = tenant.group().store().view()) {
-            Keyspace state = view.keyspaces().get(tenant.keyspace());
-            this.residence = state.residence();
-            this.last = new Revision(residence.getChangeRevision(), residence.getChangeSub());
-            this.partial =
-                    isCopied() && !isAtBoundary()
-                            ? readPartial(view, state.id(), last.main())
-                            : null;
-        }
-    }
-
-    private static PartialRevision readPartial(ReadView view, int keyspace, long revision) {
-        PartialRevision found = new PartialRevision(revision);
-        view.passChanges(
-                keyspace,
-                revision,
-                revision,
-                (at, key, record) -> {
-                    found.addCopied(PortableChanges.of(at, key, record).build());
-                    return true;
-                });
-        return found;
-    }
-
-    private void requirePartialRepeated() throws SourceException {
-        if (partial != null) {
-            partial.requireRepeated();
-            partial = null;
-        }
+        Keyspace state = tenant.state();
+        this.residence = state.residence();
+        this.last = new Revision(residence.getChangeRevision(), residence.getChangeSub());
+        this.bridging = state.isBridging();
     }
 
     boolean isCopied() {
@@ -97,14 +72,20 @@ final class CopyWriter {
         return isAtBoundary() ? last.main() : last.main() - 1;
     }
 
-    /// Checks that a compaction of etcd has removed no change that the copy lacks. It may remove some of its own revision.
-    void requireUncompacted(long compactRevision) throws SourceException {
-        if (isCopied() && compactRevision > completeRevision()) {
-            throw new SourceException(
-                    SourceException.Remedy.NONE,
-                    "etcd has compacted changes that were not copied: found the compact revision %d; allowed %d or less"
-                            .formatted(compactRevision, completeRevision()));
-        }
+    /// Returns whether a compaction may have removed changes that the copy lacks. It may remove some of its own revision.
+    boolean hasMissed(long compactRevision) {
+        return isCopied() && (bridging || compactRevision > completeRevision());
+    }
+
+    /// Lets the records up to the next boundary leave out revisions.
+    void beginGap() {
+        bridging = true;
+    }
+
+    /// Adds the deletion of a key to the first revision that is not complete.
+    void delete(ByteString key) throws IOException, InterruptedException {
+        Revision at = new Revision(completeRevision() + 1, isAtBoundary() ? 0 : last.sub() + 1);
+        change(PortableChanges.of(at, KeyValue.newBuilder().setKey(key).build(), true));
     }
 
     /// Adds a record. A boundary is applied, with all records before it, when this method returns.
@@ -125,14 +106,11 @@ final class CopyWriter {
     void change(KeyChange change) throws IOException, InterruptedException {
         Revision at = PortableChanges.revision(change);
         if (isCopied() && at.compareTo(last) <= 0) {
-            if (partial != null) {
-                partial.addRepeated(change);
-            }
             return;
         }
-        requirePartialRepeated();
-        if (isCopied() && at.main() > last.main() + 1) {
+        if (isCopied() && !bridging && at.main() > last.main() + 1) {
             throw new SourceException(
+                    SourceException.Remedy.SNAPSHOT,
                     "etcd has left out changes: found revision %d; allowed %d"
                             .formatted(at.main(), last.main() + 1));
         }
@@ -178,7 +156,6 @@ final class CopyWriter {
     ///
     /// @param compactRevision ignored while it is ahead of the copy
     void boundary(long revision, long compactRevision) throws IOException, InterruptedException {
-        requirePartialRepeated();
         long compacted = compactRevision <= revision ? compactRevision : Revision.NEVER_COMPACTED;
         if (isAtBoundary()
                 && part.isEmpty()
@@ -189,6 +166,7 @@ final class CopyWriter {
         part.add(HistoryExport.boundary(revision, compacted));
         last = new Revision(revision, Integer.MAX_VALUE);
         send();
+        bridging = false;
     }
 
     /// Sends what was added since the last boundary. All changes of their revisions must be among that.
@@ -201,7 +179,7 @@ final class CopyWriter {
             throws IOException, InterruptedException {
         int bytes = record.getSerializedSize() + RECORD_BYTES;
         if (!part.isEmpty() && partBytes + bytes > PART_BYTES) {
-            if (isCopied() && afterRevision) {
+            if (isCopied() && !bridging && afterRevision) {
                 flush();
             } else {
                 send();
@@ -211,12 +189,17 @@ final class CopyWriter {
         partBytes += bytes;
     }
 
-    private void send() throws IOException, InterruptedException {
+    /// Sends the added records, if there are any.
+    void send() throws IOException, InterruptedException {
+        if (part.isEmpty()) {
+            return;
+        }
         if (overQuota.test(tenant.keyspace())) {
             throw SourceException.overQuota(tenant.name());
         }
         AdoptionStep.Append.Builder append =
                 AdoptionStep.Append.newBuilder().addAllEndedLeases(endedLeases);
+        append.setBridgesGap(bridging);
         append.getPartBuilder()
                 .setImports(residence.getImports())
                 .setImporter(importer)

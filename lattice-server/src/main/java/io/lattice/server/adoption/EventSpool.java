@@ -29,8 +29,6 @@ final class EventSpool implements Closeable {
     private final ArrayDeque<FileChannel> files = new ArrayDeque<>();
     private long readPosition;
     private long bytes;
-    private long fragments;
-    private long available;
     private boolean closed;
 
     EventSpool(ScratchFiles scratch, long bytesMax) {
@@ -38,7 +36,6 @@ final class EventSpool implements Closeable {
         this.bytesMax = bytesMax;
     }
 
-    /// Adds a response. The fragments of one become available with the last, so a broken watch leaves no partial revision.
     synchronized void add(WatchResponse response) throws IOException {
         if (closed) {
             throw new ClosedChannelException();
@@ -67,19 +64,14 @@ final class EventSpool implements Closeable {
             files.getLast().write(record);
         }
         bytes += length;
-        fragments++;
-        if (!response.getFragment()) {
-            available += fragments;
-            fragments = 0;
-            notifyAll();
-        }
+        notifyAll();
     }
 
     /// Takes the oldest response, or returns null if none comes in time.
     synchronized @Nullable WatchResponse poll(Duration timeout)
             throws IOException, InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
-        while (available == 0) {
+        while (bytes == 0) {
             long left = deadline - System.nanoTime();
             if (left <= 0) {
                 return null;
@@ -91,7 +83,6 @@ final class EventSpool implements Closeable {
             readPosition = 0;
         }
         int length = read(Integer.BYTES).getInt();
-        available--;
         bytes -= length;
         return WatchResponse.parseFrom(read(length));
     }

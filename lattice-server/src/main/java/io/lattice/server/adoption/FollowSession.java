@@ -1,8 +1,8 @@
 package io.lattice.server.adoption;
 
 import com.google.common.collect.Iterables;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Deadline;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.Users;
@@ -32,15 +32,22 @@ final class FollowSession {
     private static final long UNSENT_REVISIONS_MAX = 50_000;
 
     private static final Duration PROBE_PAUSE = Duration.ofSeconds(1);
-    private static final Duration LEASES_PAUSE = Duration.ofSeconds(5);
+
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
     private static final Duration EVENT_WAIT = Duration.ofMillis(200);
 
     private static final int PROBES_MAX = 3_600;
 
+    /// After a read that takes this long, the work that can wait rests for [#BUSY_PAUSE].
+    private static final Duration SLOW_READ = Duration.ofSeconds(1);
+
+    private static final Duration BUSY_PAUSE = Duration.ofSeconds(10);
+    private static final String BUSY =
+            "comparisons and the list of leases wait, because etcd responds slowly";
+
     private final AdoptedTenant tenant;
     private final AdoptionResources resources;
-    private final SourceCluster source;
+    private final SourceAccess access;
     private final SourceMember member;
     private final SourceConnection connection;
     private final SourceLink link;
@@ -49,30 +56,30 @@ final class FollowSession {
     private final AdoptionReporter reporter;
     private final LeaseFollower leases;
     private final HashComparer hashes;
-    private final CopyVerifier verifier;
-    private final BypassMeter bypass;
+    private final UserFollower users;
 
     /// etcd's revisions at earlier times, which the copy has not reached yet.
     private final ArrayDeque<Probe> probes = new ArrayDeque<>();
 
     private long compactRevision;
     private long probeNanos = System.nanoTime();
-    private long leasesNanos = probeNanos;
+    private volatile Deadline busy = Blocking.deadline(Duration.ZERO);
 
     private record Probe(Instant time, long revision) {}
 
     FollowSession(
             AdoptedTenant tenant,
             AdoptionResources resources,
-            SourceCluster source,
+            SourceAccess access,
             SourceMember member,
             SourceLink link,
             CopyWriter writer,
             SourceSnapshots snapshots,
+            HashComparer hashes,
             AdoptionReporter reporter) {
         this.tenant = tenant;
         this.resources = resources;
-        this.source = source;
+        this.access = access;
         this.member = member;
         this.connection = new SourceConnection(member);
         this.link = link;
@@ -80,41 +87,35 @@ final class FollowSession {
         this.snapshots = snapshots;
         this.reporter = reporter;
         this.leases = new LeaseFollower(tenant, member, writer, resources);
-        this.hashes = new HashComparer(tenant, source, member, snapshots, reporter);
-        this.verifier = new CopyVerifier(tenant, source, member, snapshots, reporter, hashes);
-        this.bypass = new BypassMeter(source, member, link, reporter);
+        this.hashes = hashes;
+        this.users = new UserFollower(tenant, access, member, snapshots, reporter);
         this.compactRevision = tenant.state().compactRevision();
     }
 
-    /// Follows the member, and returns once the tenant has switched.
-    void run() throws IOException, InterruptedException {
-        new ProxyCheck(member).run();
+    /// Follows the member until the tenant has switched.
+    ///
+    /// @param mayReplay false if the last session's watch could not deliver the next changes
+    void run(boolean mayReplay) throws IOException, InterruptedException {
+        new MemberCheck(member).requireNoProxy();
         boolean inStep =
                 writer.isCopied()
                         && link.proven().isInStep(connection, reporter.latest().getLineage());
-        long revision = probe();
-        writer.requireUncompacted(compactRevision);
+        boolean near = probe() - writer.revision() <= REPLAYED_REVISIONS_MAX;
+        boolean missed = writer.hasMissed(compactRevision);
+        if (missed) {
+            SnapshotLoad.requireBridges(tenant);
+        }
         resources.requireRoomForLeases(tenant.keyspace(), member.leases().size());
-        boolean needsSnapshot = !inStep || needsSnapshot(revision);
-        long from = needsSnapshot ? 0 : writer.completeRevision() + 1;
+        boolean replays = mayReplay && inStep && near && !missed;
+        long from = replays ? writer.completeRevision() + 1 : 0;
         // The watch begins before the snapshot, so that no compaction can come between the two.
         try (ChangeFeed feed = ChangeFeed.open(member, from, resources.scratch())) {
             connection.requireOpen();
-            if (needsSnapshot) {
-                LOG.info("tenant {} copies a snapshot of {}", tenant.name(), member.endpoint());
-                if (!writer.isCopied()) {
-                    reporter.update(AdoptionReport.Builder::clearFailure);
-                }
-                snapshots.fetch(
-                        member,
-                        snapshot -> {
-                            load(snapshot, inStep);
-                            link.acceptSubstitutes();
-                            noteProven();
-                            hashes.offer(snapshot);
-                        });
-            } else {
+            if (replays) {
                 noteProven();
+            } else {
+                LOG.info("tenant {} copies a snapshot of {}", tenant.name(), member.endpoint());
+                snapshots.fetch(access, member, snapshot -> load(snapshot, inStep));
             }
             LOG.info(
                     "tenant {} follows {} from revision {}",
@@ -126,39 +127,40 @@ final class FollowSession {
     }
 
     private void follow(ChangeFeed feed) throws IOException, InterruptedException {
-        List<Thread> helpers =
-                List.of(
-                        Thread.ofPlatform()
-                                .name("lattice-adopt-verify")
-                                .daemon()
-                                .start(verifier::followHashes),
-                        Thread.ofPlatform()
-                                .name("lattice-adopt-users")
-                                .daemon()
-                                .start(verifier::followUsers),
-                        Thread.ofVirtual().name("lattice-adopt-bypass").start(bypass));
-        try {
-            while (!isSwitchDue()) {
+        try (SourceMetrics metrics = access.openMetrics();
+                SessionPolls polls = new SessionPolls(reporter)) {
+            BypassMeter bypass = new BypassMeter(new BypassCount(member, metrics), reporter);
+            polls.start("lattice-adopt-verify", PROBE_PAUSE, this::compareHashes);
+            polls.start("lattice-adopt-users", PROBE_PAUSE, users::poll);
+            polls.start("lattice-adopt-members", EVENT_WAIT, this::checkMembers);
+            polls.start("lattice-adopt-bypass", EVENT_WAIT, () -> bypass.poll(tenant.attempt()));
+            while (!isSwitchDue(bypass)) {
                 // After the watch has ended, the changes that it has delivered are still stored.
                 if (!feed.hasEnded()) {
                     poll(feed);
                 }
                 append(feed);
             }
+            // This leaves few leases for the pause.
+            leases.poll();
             new Switchover(tenant, member, NodeClock.SYSTEM)
                     .run((revision, deadline) -> complete(feed, revision, deadline));
-        } finally {
-            helpers.forEach(Thread::interrupt);
-            helpers.forEach(Uninterruptibles::joinUninterruptibly);
+        }
+    }
+
+    private void compareHashes() throws IOException, InterruptedException {
+        // Changed users get the next snapshot.
+        if (!reporter.latest().getUsersOutdated() && busy.isExpired()) {
+            hashes.compareIfDue(access, member);
         }
     }
 
     /// Returns whether a switch is requested. It aborts the request instead if clients bypass the relay by now.
-    private boolean isSwitchDue() throws InterruptedException {
+    private boolean isSwitchDue(BypassMeter bypass) throws InterruptedException {
         if (!tenant.state().isSwitching()) {
             return false;
         }
-        SwitchAttempt attempt = tenant.adoption().getAttempt();
+        SwitchAttempt attempt = tenant.attempt();
         if (attempt.getForce()) {
             return true;
         }
@@ -194,62 +196,63 @@ final class FollowSession {
         link.proven().add(connection, reporter.latest().getLineage());
     }
 
-    /// Returns whether even a connection that is in step needs a snapshot. A large etcd is spared that if the member's
-    /// process is a known one, because an unrecognised proxy may keep all connections open while etcd is replaced.
-    private boolean needsSnapshot(long revision) throws InterruptedException {
-        return revision - writer.revision() > REPLAYED_REVISIONS_MAX
-                || hashes.isSmall()
-                || source.access()
-                        .process(member)
-                        .filter(SourceProcess::hasStart)
-                        .filter(link::knowsProcess)
-                        .isEmpty()
-                || link.hasSubstitute();
-    }
-
     private void load(SnapshotExport snapshot, boolean inStep)
             throws IOException, InterruptedException {
-        writer.requireUncompacted(snapshot.compactRevision());
+        SnapshotLoad load = new SnapshotLoad(tenant, writer, snapshot);
         if (writer.isCopied()) {
-            hashes.requireSameHistory(snapshot, writer.completeRevision());
+            load.requireSameHistory();
             connection.requireOpen();
             if (!inStep) {
                 // The former etcd may still be running, and a node may still be connected to it.
                 reporter.beginLineage();
             }
+        } else {
+            reporter.update(AdoptionReport.Builder::clearFailure);
         }
-        snapshot.all(record -> {
-            try {
-                writer.add(record);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new IOException("the copy was interrupted", e);
-            }
-        });
+        if (writer.hasMissed(snapshot.compactRevision())) {
+            LOG.warn("tenant {} has missed compacted changes, so its watches end", tenant.name());
+            reporter.update(AdoptionReport.Builder::clearComparison);
+        }
+        load.run();
+        noteProven();
+        if (hashes.isDue(access)) {
+            hashes.compare(access, snapshot);
+        }
+    }
+
+    /// Ends the session's calls if another member would respond to them, and fails while an endpoint is refused.
+    private void checkMembers() throws SourceException {
+        if (!tenant.state().isSwitching() && link.avoidIfBlocked(member.endpoint())) {
+            member.close();
+        }
+        String refusal = Iterables.getFirst(link.refusals().values(), null);
+        if (refusal != null) {
+            throw new SourceException(refusal);
+        }
     }
 
     private void append(ChangeFeed feed) throws IOException, InterruptedException {
-        ChangeFeed.Batch batch = feed.take(EVENT_WAIT);
-        leases.addNamedBy(batch.changes());
-        for (KeyChange change : batch.changes()) {
+        List<KeyChange> changes = feed.take(EVENT_WAIT);
+        leases.addNamedBy(changes);
+        for (KeyChange change : changes) {
             writer.change(change);
         }
-        if (batch.changes().isEmpty() ? writer.isAtBoundary() : batch.complete()) {
+        if (!changes.isEmpty() || writer.isAtBoundary()) {
             commit();
         }
     }
 
     private void commit() throws IOException, InterruptedException {
-        Users users = verifier.changedUsers();
-        if (users != null) {
+        Users changed = users.changedUsers();
+        if (changed != null) {
             connection.requireOpen();
-            writer.users(users);
+            writer.users(changed);
         }
         writer.boundary(
                 writer.revision(),
                 hashes.holdsCompactions() ? Revision.NEVER_COMPACTED : compactRevision);
-        if (users != null) {
-            verifier.noteUsersCopied();
+        if (changed != null) {
+            users.noteUsersCopied();
         }
         while (!probes.isEmpty() && probes.getFirst().revision() <= writer.revision()) {
             long second = probes.remove().time().getEpochSecond();
@@ -260,23 +263,21 @@ final class FollowSession {
     /// Asks for what makes no event, as far as that is due.
     private void poll(ChangeFeed feed) throws IOException, InterruptedException {
         if (System.nanoTime() - probeNanos >= 0) {
-            if (link.hasSubstitute()) {
-                throw new SourceException(
-                        "a member of etcd has another start time, so its history is checked again");
-            }
             requireDelivery(feed, probe());
-            verifier.report("endpoints", Iterables.getFirst(link.refusals().values(), null));
         }
-        if (System.nanoTime() - leasesNanos >= 0 && writer.isAtBoundary()) {
+        if (leases.isDue() && writer.isAtBoundary() && busy.isExpired()) {
             leases.poll();
-            leasesNanos = System.nanoTime() + LEASES_PAUSE.toNanos();
         }
     }
 
     /// Reads etcd's position, checks that it has not gone back, and returns its revision.
     private long probe() throws IOException, InterruptedException {
         Instant time = Instant.now();
+        Deadline quick = Blocking.deadline(SLOW_READ);
         long revision = member.revision();
+        if (quick.isExpired()) {
+            busy = Blocking.deadline(BUSY_PAUSE);
+        }
         // After the linearizable read, the member's index is at least the one that any member has
         // reported before.
         StatusResponse status = member.statusIn(tenant.adoption().getClusterId());
@@ -302,6 +303,7 @@ final class FollowSession {
                         .setRevision(revision)
                         .setRaftIndex(status.getRaftIndex())
                         .setUsedBytes(status.getDbSizeInUse())
+                        .setGivingWay(busy.isExpired() ? hashes.postponement() : BUSY)
                         .setAlarm(SourceCluster.alarms(status)));
         compactRevision = member.compactRevision(compactRevision);
         if (probes.size() < PROBES_MAX) {
@@ -320,6 +322,7 @@ final class FollowSession {
                         && oldest.time().plus(SILENCE_MAX).isBefore(Instant.now());
         if (silent || revision - received > UNSENT_REVISIONS_MAX) {
             throw new SourceException(
+                    SourceException.Remedy.SNAPSHOT,
                     "%s is at revision %d, but its watch is only at %d"
                             .formatted(member.endpoint(), revision, received));
         }

@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.store.Adoption;
 import io.lattice.raft.GroupHandle;
+import io.lattice.server.admin.HostedTenant;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.RefusalException;
@@ -67,7 +68,8 @@ public final class GroupAdoptions implements AutoCloseable {
             Keyspace state = group.keyspace(tenant.keyspace());
             if (state.residence().hasAdoption()) {
                 Adoption adoption = state.residence().getAdoption();
-                AdoptedTenant adopted = AdoptedTenant.of(tenant, group, adoption.getId());
+                AdoptedTenant adopted =
+                        AdoptedTenant.of(new HostedTenant(tenant, group), adoption.getId());
                 present.add(new Work(adopted, adoption.getCancelled()));
                 links.computeIfAbsent(adopted.id(), _ -> openLink(adopted, tenant.group()));
             }
@@ -91,9 +93,7 @@ public final class GroupAdoptions implements AutoCloseable {
     }
 
     private SourceLink openLink(AdoptedTenant tenant, String groupName) {
-        ProvenConnections proven =
-                new ProvenConnections(new PeerMarks(resources, groupName, tenant.id()));
-        SourceLink link = new SourceLink(tenant, resources, proven);
+        SourceLink link = new SourceLink(tenant, resources, groupName);
         resources.links().add(tenant.id(), link);
         return link;
     }

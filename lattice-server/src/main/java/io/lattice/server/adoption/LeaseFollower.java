@@ -10,6 +10,7 @@ import io.lattice.proto.history.KeyChange;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ReadView;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,11 +32,17 @@ final class LeaseFollower {
 
     private static final int ENDED_MAX = 20_000;
 
+    /// The pause between two polls grows with the list, which etcd has to sort.
+    private static final Duration PAUSE = Duration.ofSeconds(5);
+
+    private static final int LEASES_PER_PAUSE = 2_000;
+
     private final AdoptedTenant tenant;
     private final SourceMember member;
     private final CopyWriter writer;
     private final AdoptionResources resources;
     private final ArrayDeque<Long> unchecked = new ArrayDeque<>();
+    private Deadline due = Blocking.deadline(Duration.ZERO);
 
     LeaseFollower(
             AdoptedTenant tenant,
@@ -61,6 +68,10 @@ final class LeaseFollower {
                                 .toList()));
     }
 
+    boolean isDue() {
+        return due.isExpired();
+    }
+
     /// Compares the lists of leases, and passes the differences to the writer.
     void poll() throws IOException, InterruptedException {
         Set<Long> listed = member.leases();
@@ -76,6 +87,10 @@ final class LeaseFollower {
             rechecked.add(unchecked.remove());
         }
         copy(rechecked);
+        boolean behind = Sets.difference(listed, known).size() > NEW_MAX;
+        due =
+                Blocking.deadline(
+                        PAUSE.multipliedBy(behind ? 1 : 1 + listed.size() / LEASES_PER_PAUSE));
     }
 
     /// Gives the copy exactly the leases of a fenced etcd. The copy must have all of etcd's changes.

@@ -1,12 +1,6 @@
 package io.lattice.server.adoption;
 
-import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
-import io.lattice.gateway.groups.Blocking;
-import io.lattice.proto.etcdserverpb.AuthGrpc;
-import io.lattice.proto.etcdserverpb.AuthStatusRequest;
-import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
-import io.lattice.proto.etcdserverpb.StatusRequest;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.peer.SourceMark;
 import java.time.Duration;
@@ -109,17 +103,8 @@ final class ProvenConnections {
 
     /// The status of authentication takes a Raft entry, but changes nothing.
     private static SourceMark markThrough(SourceMember member) {
-        Deadline deadline = Blocking.deadline(MARK_TIMEOUT);
-        var _ =
-                member.send(
-                        AuthGrpc.getAuthStatusMethod(),
-                        AuthStatusRequest.getDefaultInstance(),
-                        deadline);
-        return position(
-                member.send(
-                        MaintenanceGrpc.getStatusMethod(),
-                        StatusRequest.getDefaultInstance(),
-                        deadline));
+        var _ = member.authStatus(MARK_TIMEOUT);
+        return position(member.status(MARK_TIMEOUT));
     }
 
     private static SourceMark position(StatusResponse status) {

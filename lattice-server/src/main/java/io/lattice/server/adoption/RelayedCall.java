@@ -25,9 +25,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,9 +40,6 @@ final class RelayedCall {
     private static final Duration POSITION_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration FAILING_POSITION_TIMEOUT = Duration.ofMillis(250);
-
-    /// Calls are held while the copy is further behind.
-    private static final long LAG_SECONDS_MAX = 30;
 
     /// How long a compaction waits for the copy, which holds compactions back while the hashes are compared.
     private static final Duration COMPACTED_WAIT = Duration.ofSeconds(2);
@@ -62,20 +57,13 @@ final class RelayedCall {
 
     private final GroupHandle group;
     private final int keyspace;
-    private final Function<Adoption, SourceLink> links;
+    private final AdoptionResources resources;
     private final Deadline deadline;
 
-    /// Creates the call.
-    ///
-    /// @param links returns the link of an adoption, or refuses one that this cluster has not begun
-    RelayedCall(
-            GroupHandle group,
-            int keyspace,
-            Function<Adoption, SourceLink> links,
-            Deadline deadline) {
+    RelayedCall(GroupHandle group, int keyspace, AdoptionResources resources, Deadline deadline) {
         this.group = group;
         this.keyspace = keyspace;
-        this.links = links;
+        this.resources = resources;
         this.deadline = deadline;
     }
 
@@ -86,28 +74,27 @@ final class RelayedCall {
     /// Returns the link to the tenant's etcd, or refuses the call if nothing may be relayed.
     SourceLink link(Keyspace state) {
         Adoption adoption = state.residence().getAdoption();
-        if (!state.isFollowing() || adoption.getReport().getStopped()) {
+        if (!state.isFollowing()
+                || adoption.getReport().getStopped()
+                || !resources.owns(adoption)) {
             throw new RefusalException(Refusal.ADOPTING);
         }
         if (adoption.getReport().getAlarm().contains(AlarmType.CORRUPT.name())) {
             // Another store may have switched from this etcd.
             throw new RefusalException(Refusal.FENCED);
         }
-        return links.apply(adoption);
+        return resources.links().require(adoption);
     }
 
-    /// See [EtcdRelay#confirmUsers].
-    ///
-    /// @param own whether this cluster has begun the adoption, and may therefore call its etcd
-    void confirmUsers(AuthState users, boolean optional, @Nullable String login, boolean own)
-            throws InterruptedException {
+    /// See [ClientRelay#confirmUsers].
+    void confirmUsers(AuthState users, boolean optional) throws InterruptedException {
         Keyspace state = state();
         if (!state.isFollowing()) {
             return;
         }
         Adoption adoption = state.residence().getAdoption();
         AdoptionReport report = adoption.getReport();
-        if (report.getStopped() || !own) {
+        if (report.getStopped() || !resources.owns(adoption)) {
             if (!optional) {
                 throw Status.FAILED_PRECONDITION
                         .withDescription(
@@ -116,10 +103,10 @@ final class RelayedCall {
             }
             return;
         }
-        if (report.getUsersOutdated() && login == null) {
+        if (report.getUsersOutdated()) {
             throw new RefusalException(Refusal.FENCED);
         }
-        SourceLink link = links.apply(adoption);
+        SourceLink link = resources.links().require(adoption);
         Deadline patience =
                 Blocking.deadline(
                         report.getFailure().isEmpty()
@@ -127,25 +114,11 @@ final class RelayedCall {
                                 : FAILING_POSITION_TIMEOUT);
         Optional<SourceLink.Answer> answer = link.await(link.ask(), patience);
         boolean admitted =
-                (optional && !report.getUsersOutdated())
+                optional
                         ? answer.isEmpty() || answer.get().position().admitsLike(users)
-                        : answer.isPresent() && link.users().confirms(answer.get(), users);
-        if (!admitted
-                && (login == null
-                        || answer.isEmpty()
-                        || !mayLogIn(link, answer.get(), users, login))) {
+                        : answer.isPresent() && link.confirms(answer.get(), users);
+        if (!admitted) {
             throw new RefusalException(Refusal.FENCED);
-        }
-    }
-
-    private static boolean mayLogIn(
-            SourceLink link, SourceLink.Answer answer, AuthState users, String name) {
-        try {
-            return link.users().keepsAccess(answer, users, name, false);
-        } catch (StatusRuntimeException e) {
-            LOG.debug("a login tries another member of etcd", e);
-            answer.connection().noteFailure();
-            return false;
         }
     }
 
@@ -179,7 +152,7 @@ final class RelayedCall {
         SourceLink.Answer answer =
                 link.await(asked, Blocking.deadline(POSITION_TIMEOUT).minimum(deadline))
                         .orElseThrow(() -> new RefusalException(Refusal.FENCED));
-        if (!link.isProven(answer.connection()) || !link.users().confirms(answer, before.auth())) {
+        if (!link.isProven(answer.connection()) || !link.confirms(answer, before.auth())) {
             throw new RefusalException(Refusal.FENCED);
         }
         if (answer.position().revision() < before.completeRevision()) {
@@ -238,7 +211,7 @@ final class RelayedCall {
                 report.getUsersOutdated()
                         || !report.getFailure().isEmpty()
                         || Instant.now().getEpochSecond() - report.getCurrentSecond()
-                                > LAG_SECONDS_MAX;
+                                > AdoptionVerdict.LAG_SECONDS_MAX;
         if (doubtful && !report.getStopped()) {
             throw new RefusalException(Refusal.FENCED);
         }
@@ -247,7 +220,7 @@ final class RelayedCall {
     /// Has etcd execute a write, and returns its response once the copy has that revision.
     Message write(Command command) throws InterruptedException {
         if (command.hasCompact()) {
-            // Following would end for good if etcd compacted changes that the copy lacks.
+            // It would cost etcd a snapshot if it compacted changes that the copy lacks.
             awaitCurrent();
         }
         Keyspace admitted = state();

@@ -11,7 +11,6 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
@@ -19,22 +18,19 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Renews one lease in a followed etcd. Unlike a [RelayedCall], it does not wait for the copy, because that would cost
+/// Renews one lease in a followed etcd. Unlike a [RelayedCall], it does not wait for the copy's keys, because that would cost
 /// locks. It blocks and fails in the same way.
 ///
 /// @param permit checks the caller against the users, which may have changed since the keepalive arrived
-/// @param links returns the link for a state of the tenant, or refuses the keepalive
 record RelayedKeepAlive(
         GroupHandle group,
         Route route,
         long lease,
-        Caller caller,
         Consumer<AuthState> permit,
-        Function<Keyspace, SourceLink> links,
+        RelayedCall call,
         Deadline deadline) {
     private static final Logger LOG = LoggerFactory.getLogger(RelayedKeepAlive.class);
 
@@ -47,7 +43,7 @@ record RelayedKeepAlive(
             if (deadline.isExpired()) {
                 throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
             }
-            SourceLink link = links.apply(before);
+            SourceLink link = call.link(before);
             Future<Optional<SourceLink.Answer>> asked = link.ask();
             Blocking.catchUp(group, deadline);
             if (!state().admits(route.epoch())) {
@@ -55,9 +51,7 @@ record RelayedKeepAlive(
             }
             Optional<SourceLink.Answer> answer = link.await(asked, memberDeadline());
             OptionalLong ttl =
-                    answer.isPresent() && answer.get().connection().awaitCompared(memberDeadline())
-                            ? renewOnce(link, answer.get())
-                            : OptionalLong.empty();
+                    answer.isPresent() ? renewOnce(link, answer.get()) : OptionalLong.empty();
             // A fenced etcd still renews leases, so its response counts only before the switch.
             Blocking.catchUp(group, deadline);
             if (ttl.isPresent() && state().isAdopting()) {
@@ -71,16 +65,21 @@ record RelayedKeepAlive(
         return group.keyspace(route.keyspace());
     }
 
-    /// Returns empty if the member fails.
-    private OptionalLong renewOnce(SourceLink link, SourceLink.Answer answer) {
+    /// Returns empty if the member fails, or after a wait for changed users.
+    private OptionalLong renewOnce(SourceLink link, SourceLink.Answer answer)
+            throws InterruptedException {
         AuthState users = state().auth();
         permit.accept(users);
+        if (answer.position().authEnabled() && !link.confirms(answer, users)) {
+            var _ =
+                    Blocking.awaitState(
+                            group, () -> !users.equals(state().auth()), memberDeadline());
+            return OptionalLong.empty();
+        }
         try {
-            if (!isStillAdmitted(link, answer, users)) {
-                throw new RefusalException(Refusal.PERMISSION_DENIED);
-            }
             return OptionalLong.of(
-                    answer.member()
+                    answer.connection()
+                            .member()
                             .send(
                                     LeaseGrpc.getLeaseKeepAliveMethod(),
                                     LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
@@ -91,18 +90,6 @@ record RelayedKeepAlive(
             answer.connection().noteFailure();
             return OptionalLong.empty();
         }
-    }
-
-    private boolean isStillAdmitted(SourceLink link, SourceLink.Answer answer, AuthState users) {
-        return !answer.position().authEnabled()
-                || link.users().confirms(answer, users)
-                || (users.enabled()
-                        && link.users()
-                                .keepsAccess(
-                                        answer,
-                                        users,
-                                        caller.in(users).name(),
-                                        caller.isCertified()));
     }
 
     private Deadline memberDeadline() {

@@ -13,15 +13,12 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The endpoints of an etcd and the credentials for it, as its files had them at one time. Immutable.
 final class SourceAccess {
-    private static final Logger LOG = LoggerFactory.getLogger(SourceAccess.class);
 
     private final SourceConfig config;
     private final @Nullable SslContext tls;
@@ -42,7 +39,8 @@ final class SourceAccess {
                                             : String.join(", ", new TreeSet<>(sources.keySet()))));
         }
         boolean secure =
-                found.endpoints().stream().anyMatch(url -> "https".equals(url.getScheme()));
+                Stream.concat(found.endpoints().stream(), found.metricsUrls().stream())
+                        .anyMatch(url -> "https".equals(url.getScheme()));
         this.label = "lattice-%x".formatted(adoption.getId());
         this.tls =
                 secure
@@ -75,28 +73,13 @@ final class SourceAccess {
         return config;
     }
 
-    /// Returns the label of the adoption's own calls in etcd's metrics.
-    String label() {
-        return label;
-    }
-
     /// Returns a reader of the members' metrics. The caller closes it.
     SourceMetrics openMetrics() {
-        return new SourceMetrics(tls);
+        return new SourceMetrics(tls, config.metricsUrls(), label);
     }
 
     /// Creates the connection to an endpoint, without connecting yet. The caller closes it.
     SourceMember connect(URI endpoint) {
         return new SourceMember(endpoint, tls, login, label);
-    }
-
-    /// Returns a member's process, or empty if its metrics cannot be read.
-    Optional<SourceProcess> process(SourceMember member) throws InterruptedException {
-        try (SourceMetrics metrics = openMetrics()) {
-            return Optional.of(SourceProcess.of(metrics.page(member)));
-        } catch (IOException e) {
-            LOG.debug("the process behind {} is unknown", member.endpoint(), e);
-            return Optional.empty();
-        }
     }
 }

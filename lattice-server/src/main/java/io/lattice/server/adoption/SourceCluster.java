@@ -1,24 +1,24 @@
 package io.lattice.server.adoption;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.lattice.gateway.groups.Blocking;
+import com.google.common.collect.Queues;
 import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The connections to all configured members of an etcd. It finds out what responds there. Thread-safe.
 final class SourceCluster implements AutoCloseable {
-    private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
 
-    /// Relayed clients wait while a member is chosen, so a silent endpoint must not hold that up for long.
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    /// How long the choice waits for a better member once a usable one has responded. Relayed clients wait meanwhile.
+    private static final Duration CHOICE_WAIT = Duration.ofMillis(200);
 
     private final SourceAccess access;
     private final List<SourceMember> members;
@@ -46,65 +46,39 @@ final class SourceCluster implements AutoCloseable {
         return access;
     }
 
-    List<SourceMember> members() {
-        return members;
+    /// Asks all endpoints at once. The result lacks those that respond much later than a sufficient one.
+    List<Survey> survey(Predicate<Survey> sufficient) throws InterruptedException {
+        BlockingQueue<Survey> responses = new LinkedBlockingQueue<>();
+        Thread.Builder threads = Thread.ofVirtual().name("lattice-adopt-survey");
+        members.forEach(member -> threads.start(() -> responses.add(survey(member))));
+        List<Survey> found = new ArrayList<>();
+        while (found.size() < members.size() && found.stream().noneMatch(sufficient)) {
+            found.add(responses.take());
+        }
+        Queues.drain(responses, found, members.size() - found.size(), CHOICE_WAIT);
+        found.sort(Comparator.comparingInt(one -> members.indexOf(one.member())));
+        return found;
     }
 
-    /// Asks all endpoints at once.
-    List<Survey> survey(Duration connectTimeout) throws InterruptedException {
-        return List.copyOf(
-                Blocking.askAll(members, member -> survey(member, connectTimeout)).values());
-    }
-
-    private static Survey survey(SourceMember member, Duration connectTimeout)
-            throws InterruptedException {
+    private static Survey survey(SourceMember member) {
         try {
-            member.awaitConnection(connectTimeout);
-            member.logIn();
-            StatusResponse status = member.status();
-            String problem = problem(member, status);
-            return new Survey(
-                    member, status, problem.isEmpty() ? "" : member.endpoint() + ": " + problem);
-        } catch (SourceException | StatusRuntimeException e) {
+            return new Survey(member, new MemberCheck(member).requireVoter(), "");
+        } catch (SourceException | RuntimeException e) {
             return new Survey(
                     member, StatusResponse.getDefaultInstance(), SourceException.describe(e));
         }
     }
 
-    private static String problem(SourceMember member, StatusResponse status)
-            throws SourceException, InterruptedException {
-        if (status.getHeader().getClusterId() == 0) {
-            return "found a server without a cluster ID, such as kine; allowed etcd 3.5 or later";
-        }
-        if (!SUPPORTED.matcher(status.getVersion()).matches()) {
-            return "found version %s; allowed etcd 3.5 or later".formatted(status.getVersion());
-        }
-        if (status.getIsLearner()) {
-            return "found a learner; allowed a voting member, so leave this endpoint out";
-        }
-        if (status.getLeader() == 0) {
-            return "the member has no leader";
-        }
-        try {
-            return member.isLattice()
-                    ? "found a node of this or another Lattice cluster; allowed etcd"
-                    : "";
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.INTERNAL) {
-                // Some proxies garble etcd's response to an unknown call.
-                new ProxyCheck(member).run();
-            }
-            throw e;
-        }
-    }
-
-    /// Returns the member to follow. That is a follower if possible, because hashes and snapshots burden it.
+    /// Returns the member to follow. That is a follower if possible, because snapshots burden it.
     ///
     /// @param failed the endpoint whose last use has failed, which comes after the others
     /// @param refused the endpoints that may lead to another etcd, which come last
     SourceMember choose(long clusterId, String failed, Set<String> refused)
             throws SourceException, InterruptedException {
-        List<Survey> all = survey(CONNECT_TIMEOUT);
+        List<Survey> all =
+                survey(found ->
+                        found.clusterId() == clusterId
+                                && !refused.contains(found.member().endpoint()));
         List<Survey> usable = all.stream().filter(found -> found.problem().isEmpty()).toList();
         if (usable.isEmpty()) {
             throw new SourceException(

@@ -1,11 +1,8 @@
 package io.lattice.server.adoption;
 
-import io.grpc.Deadline;
-import io.lattice.statemachine.auth.AuthState;
+import io.lattice.proto.etcdserverpb.StatusResponse;
+import java.time.Duration;
 import java.util.Comparator;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// One uninterrupted connection to a member of etcd. A channel reconnects by itself and may then reach another etcd, so
 /// what is known about the member holds only until then. Thread-safe.
@@ -14,13 +11,16 @@ final class SourceConnection {
     static final Comparator<SourceConnection> MOST_RELIABLE =
             Comparator.comparingLong(connection -> connection.reliableSinceNanos);
 
+    private static final Duration OVERTAKEN_AFTER = Duration.ofMillis(500);
+
     private final SourceMember member;
-    private final CountDownLatch compared = new CountDownLatch(1);
+
     private volatile long reliableSinceNanos = System.nanoTime();
     private volatile boolean lost;
 
-    /// Guarded by this.
-    private @Nullable KeptAccess keptAccess;
+    // When the last heartbeat began, and when the last one began that has a response.
+    private volatile long askedNanos = reliableSinceNanos;
+    private volatile long answeredNanos = askedNanos;
 
     /// Takes the connection that a member has now.
     SourceConnection(SourceMember member) {
@@ -40,7 +40,6 @@ final class SourceConnection {
     /// Makes the connection count as closed.
     void abandon() {
         lost = true;
-        compared.countDown();
     }
 
     boolean isOpen() {
@@ -56,22 +55,17 @@ final class SourceConnection {
         }
     }
 
-    /// Records that an attempt to prove the connection has not found another etcd behind it.
-    void noteCompared() {
-        compared.countDown();
+    /// Asks for the member's status. Only one thread calls this.
+    StatusResponse heartbeat(long clusterId) throws SourceException {
+        askedNanos = System.nanoTime();
+        StatusResponse status = member.statusIn(clusterId);
+        answeredNanos = askedNanos;
+        return status;
     }
 
-    /// Waits for the first attempt to prove the connection, and returns whether it is still open then.
-    boolean awaitCompared(Deadline deadline) throws InterruptedException {
-        return compared.await(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)
-                && isOpen();
-    }
-
-    /// Returns what the member has kept of the copy's users.
-    synchronized KeptAccess keptAccess(AuthState copied) {
-        if (keptAccess == null || !keptAccess.isAbout(copied)) {
-            keptAccess = new KeptAccess(member, copied);
-        }
-        return keptAccess;
+    /// Returns whether a heartbeat is waiting, although a much later one of another connection is over.
+    boolean isOvertakenBy(SourceConnection other) {
+        long asked = askedNanos;
+        return asked - answeredNanos > 0 && other.answeredNanos - asked > OVERTAKEN_AFTER.toNanos();
     }
 }

@@ -19,6 +19,8 @@ final class SourceException extends IOException {
     enum Remedy {
         /// The cause may pass by itself.
         RETRY,
+        /// A watch would fail in the same way, so the copy needs a snapshot.
+        SNAPSHOT,
         /// A limit of Lattice must be raised. Until then, each attempt would burden etcd in vain.
         CONFIGURE,
         /// etcd's history no longer continues the copy.

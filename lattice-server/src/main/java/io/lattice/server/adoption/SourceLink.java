@@ -2,6 +2,7 @@ package io.lattice.server.adoption;
 
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
@@ -9,12 +10,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,31 +29,26 @@ final class SourceLink implements AutoCloseable {
 
     private final AdoptedTenant tenant;
     private final ProvenConnections proven;
-    private final List<ConnectionKeeper> keepers;
+    private final Map<String, SourceConnection> connections = new ConcurrentHashMap<>();
+    private final Map<String, String> refusals = new ConcurrentHashMap<>();
     private final List<Thread> threads;
     private final SharedQuestion<Optional<Answer>> positions = new SharedQuestion<>(this::askOnce);
-    private final AtomicBoolean shutOut = new AtomicBoolean();
+    private volatile boolean shutOut;
     private volatile boolean closed;
 
     /// etcd's position, and the connection over which it came.
-    record Answer(SourceConnection connection, SourcePosition position) {
-        SourceMember member() {
-            return connection.member();
-        }
-    }
+    record Answer(SourceConnection connection, SourcePosition position) {}
 
     /// Begins to connect to all endpoints of the tenant's source.
-    SourceLink(AdoptedTenant tenant, AdoptionResources resources, ProvenConnections proven) {
+    SourceLink(AdoptedTenant tenant, AdoptionResources resources, String group) {
         this.tenant = tenant;
-        this.proven = proven;
-        this.keepers =
+        this.proven = new ProvenConnections(new PeerMarks(resources, group, tenant.id()));
+        this.threads =
                 Optional.ofNullable(resources.sources().get(tenant.adoption().getSource())).stream()
                         .flatMap(source -> source.endpoints().stream())
-                        .map(endpoint ->
-                                new ConnectionKeeper(tenant, resources, endpoint, proven, shutOut))
+                        .map(endpoint -> new ConnectionKeeper(tenant, resources, endpoint, this))
+                        .map(Thread.ofVirtual().name("lattice-adopt-keep")::start)
                         .toList();
-        this.threads =
-                keepers.stream().map(Thread.ofVirtual().name("lattice-adopt-keep")::start).toList();
     }
 
     ProvenConnections proven() {
@@ -65,47 +60,42 @@ final class SourceLink implements AutoCloseable {
         return proven.contains(connection, tenant.adoption().getReport().getLineage());
     }
 
-    /// Returns whether a proven connection has led to this process from its start.
-    boolean knowsProcess(SourceProcess process) {
-        return open().anyMatch(kept ->
-                kept.process().equals(Optional.of(process)) && isProven(kept.connection()));
-    }
-
-    /// Checks that the metrics behind an endpoint are those of the followed etcd.
-    void requireKnown(String endpoint, SourceProcess process) throws SourceException {
-        if (!knowsProcess(process)) {
-            keepers.stream()
-                    .filter(keeper -> keeper.endpoint().equals(endpoint))
-                    .forEach(keeper -> keeper.noteProcess(process));
-            throw new SourceException(
-                    endpoint
-                            + " is not yet proven to be a member of the followed etcd; if that lasts, check that it always leads to the same member");
+    /// Returns whether the member at an endpoint keeps a call waiting while another responds, as in a defragmentation.
+    /// Calls then prefer the others.
+    boolean avoidIfBlocked(String endpoint) {
+        SourceConnection own = connections.get(endpoint);
+        if (own == null || !own.isOpen() || open().noneMatch(own::isOvertakenBy)) {
+            return false;
         }
+        own.noteFailure();
+        return true;
     }
 
-    /// Returns whether a proven member has changed its process behind an open connection. Either its clock was set, or an
-    /// unrecognised proxy has moved all connections to another etcd, in which case they still prove each other.
-    boolean hasSubstitute() {
-        return keepers.stream()
-                .flatMap(keeper -> keeper.substitute().stream())
-                .anyMatch(kept -> isProven(kept.connection()));
+    boolean isOpen() {
+        return open().findAny().isPresent();
     }
 
-    /// Records that a snapshot has shown the copy's history.
-    void acceptSubstitutes() {
-        keepers.forEach(ConnectionKeeper::acceptSubstitute);
-    }
-
-    /// Returns why endpoints that respond cannot be used, by endpoint.
+    /// Returns why endpoints that respond cannot be used, by endpoint. The keepers change this map.
     Map<String, String> refusals() {
-        Map<String, String> found = new TreeMap<>();
-        keepers.forEach(keeper ->
-                keeper.refusal().ifPresent(reason -> found.put(keeper.endpoint(), reason)));
-        return found;
+        return refusals;
     }
 
-    UserConfirmation users() {
-        return new UserConfirmation(tenant, this::isProven);
+    /// Takes a connection that may be unproven, but is not known to lead to another etcd.
+    void offer(SourceConnection connection) {
+        connections.put(connection.member().endpoint(), connection);
+    }
+
+    /// Records whether etcd refuses Lattice's credentials.
+    void setShutOut(boolean refused) {
+        shutOut = refused;
+    }
+
+    /// Returns whether etcd certainly admits the same clients as a copy with these users. A restored etcd may have had
+    /// others at their revision, and the copy may have taken those by now.
+    boolean confirms(Answer answer, AuthState users) {
+        return answer.position().admitsLike(users)
+                && (!users.enabled()
+                        || (isProven(answer.connection()) && users.equals(tenant.state().auth())));
     }
 
     /// Begins to ask for etcd's position. Concurrent calls share one request.
@@ -132,7 +122,7 @@ final class SourceLink implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IllegalStateException("the request for etcd's position has failed", e);
         }
-        if (shutOut.get()) {
+        if (shutOut) {
             throw new RefusalException(Refusal.FENCED);
         }
         return Optional.empty();
@@ -140,8 +130,7 @@ final class SourceLink implements AutoCloseable {
 
     private Optional<Answer> askOnce() throws InterruptedException {
         SourceConnection connection =
-                open().map(ConnectionKeeper.Kept::connection)
-                        .min(
+                open().min(
                                 Comparator.comparing(this::isProven)
                                         .reversed()
                                         .thenComparing(SourceConnection.MOST_RELIABLE))
@@ -152,13 +141,13 @@ final class SourceLink implements AutoCloseable {
                         connection
                                 .member()
                                 .position(tenant.state().auth().enabled(), CHECK_TIMEOUT);
-                shutOut.set(false);
+                shutOut = false;
                 return Optional.of(new Answer(connection, position));
             } catch (StatusRuntimeException e) {
                 LOG.debug("{} has not named etcd's position", connection.member().endpoint(), e);
                 connection.noteFailure();
                 if (SourceMember.isUnauthorized(e)) {
-                    shutOut.set(true);
+                    shutOut = true;
                     connection.abandon();
                 }
             }
@@ -167,8 +156,8 @@ final class SourceLink implements AutoCloseable {
         return Optional.empty();
     }
 
-    private Stream<ConnectionKeeper.Kept> open() {
-        return keepers.stream().flatMap(keeper -> keeper.current().stream());
+    private Stream<SourceConnection> open() {
+        return connections.values().stream().filter(SourceConnection::isOpen);
     }
 
     /// Closes the connections once their calls in flight have ended.

@@ -1,5 +1,8 @@
 package io.lattice.server.adoption;
 
+import io.lattice.proto.store.Adoption;
+import io.lattice.statemachine.txn.Refusal;
+import io.lattice.statemachine.txn.RefusalException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,5 +21,10 @@ public final class SourceLinks {
 
     Optional<SourceLink> find(long adoption) {
         return Optional.ofNullable(links.get(adoption));
+    }
+
+    /// Returns the link of an adoption, or holds the call until that is open.
+    SourceLink require(Adoption adoption) {
+        return find(adoption.getId()).orElseThrow(() -> new RefusalException(Refusal.FENCED));
     }
 }

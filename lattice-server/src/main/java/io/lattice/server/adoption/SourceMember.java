@@ -18,19 +18,12 @@ import io.grpc.stub.MetadataUtils;
 import io.lattice.cp.client.CallFailures;
 import io.lattice.cp.client.Channels;
 import io.lattice.gateway.groups.Blocking;
-import io.lattice.proto.admin.AdminGrpc;
-import io.lattice.proto.admin.DescribeHistoryRequest;
-import io.lattice.proto.authpb.Permission;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
-import io.lattice.proto.etcdserverpb.AuthRoleGetRequest;
 import io.lattice.proto.etcdserverpb.AuthRoleListRequest;
 import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.AuthStatusResponse;
-import io.lattice.proto.etcdserverpb.AuthUserGetRequest;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
-import io.lattice.proto.etcdserverpb.HashKVRequest;
-import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseLeasesRequest;
@@ -38,10 +31,11 @@ import io.lattice.proto.etcdserverpb.LeaseStatus;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
-import io.lattice.proto.etcdserverpb.Member;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
+import io.lattice.proto.etcdserverpb.MemberListResponse;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
 import io.lattice.proto.etcdserverpb.StatusRequest;
@@ -58,7 +52,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,10 +63,16 @@ final class SourceMember implements AutoCloseable {
 
     static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
 
-    private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
-    private static final Duration CONNECT_POLL_PAUSE = Duration.ofMillis(5);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(2);
     private static final int RESPONSE_BYTES_MAX = 2 * LatticeConfig.REQUEST_BYTES_MAX;
+
+    /// The limit on one response of the watch. Small events take many times their size on the heap.
+    private static final int EVENTS_BYTES_MAX =
+            (int) Math.min(RESPONSE_BYTES_MAX, Runtime.getRuntime().maxMemory() / 32);
+
+    /// A window that tunes itself would make etcd answer a ping after each event.
+    private static final int WINDOW_BYTES = 2 << 20;
+
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
     private static final Metadata.Key<String> TOKEN =
             Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -120,6 +119,7 @@ final class SourceMember implements AutoCloseable {
         headers.put(CLIENT, label);
         return Channels.builder(endpoint, tls)
                 .maxInboundMessageSize(RESPONSE_BYTES_MAX)
+                .flowControlWindow(WINDOW_BYTES)
                 .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .build();
     }
@@ -145,18 +145,6 @@ final class SourceMember implements AutoCloseable {
         connection.notifyWhenStateChanged(ConnectivityState.READY, callback);
     }
 
-    /// Fails unless the connection is opened or refused in time. A call then gives the reason of a refusal.
-    void awaitConnection(Duration timeout) throws InterruptedException {
-        Deadline deadline = Blocking.deadline(timeout);
-        while (!isConnected()
-                && connection.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
-            if (deadline.isExpired()) {
-                throw named(Status.DEADLINE_EXCEEDED.asException());
-            }
-            Thread.sleep(CONNECT_POLL_PAUSE);
-        }
-    }
-
     /// Gets a token, if there is a password and etcd has authentication enabled.
     void logIn() {
         if (login == null) {
@@ -179,24 +167,12 @@ final class SourceMember implements AutoCloseable {
         }
     }
 
-    /// Returns whether the server knows one of Lattice's own calls.
-    boolean isLattice() {
-        try {
-            var _ =
-                    call(
-                            AdminGrpc.getDescribeHistoryMethod(),
-                            DescribeHistoryRequest.getDefaultInstance());
-            return true;
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                return false;
-            }
-            throw e;
-        }
+    StatusResponse status() {
+        return status(CALL_TIMEOUT);
     }
 
-    StatusResponse status() {
-        return call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    StatusResponse status(Duration timeout) {
+        return call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), timeout);
     }
 
     /// Returns the status, after checking that the member still belongs to a cluster.
@@ -215,24 +191,9 @@ final class SourceMember implements AutoCloseable {
         var _ = call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
     }
 
-    AuthStatusResponse authStatus() {
-        return call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
-    }
-
-    Set<String> roles(String user) {
-        return Set.copyOf(
-                call(
-                                AuthGrpc.getUserGetMethod(),
-                                AuthUserGetRequest.newBuilder().setName(user).build())
-                        .getRolesList());
-    }
-
-    Set<Permission> permissions(String role) {
-        return Set.copyOf(
-                call(
-                                AuthGrpc.getRoleGetMethod(),
-                                AuthRoleGetRequest.newBuilder().setRole(role).build())
-                        .getPermList());
+    AuthStatusResponse authStatus(Duration timeout) {
+        return call(
+                AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance(), timeout);
     }
 
     /// Returns the cluster's position. That costs etcd a read if it has authentication disabled, and otherwise a Raft entry.
@@ -255,11 +216,7 @@ final class SourceMember implements AutoCloseable {
                 }
             }
         }
-        AuthStatusResponse auth =
-                call(
-                        AuthGrpc.getAuthStatusMethod(),
-                        AuthStatusRequest.getDefaultInstance(),
-                        timeout);
+        AuthStatusResponse auth = authStatus(timeout);
         if (reads && !auth.getEnabled()) {
             alwaysChecksTokens = true;
         }
@@ -273,9 +230,8 @@ final class SourceMember implements AutoCloseable {
     }
 
     /// Returns the cluster's members, including learners.
-    List<Member> members() {
-        return call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
-                .getMembersList();
+    MemberListResponse members() {
+        return call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
     }
 
     /// Returns the compact revision if it is above a known one, and otherwise that one. Only a refused watch names
@@ -301,18 +257,10 @@ final class SourceMember implements AutoCloseable {
         }
     }
 
-    /// Makes a small read, whose headers an interceptor can see and change.
-    void readWith(ClientInterceptor interceptor) {
-        try {
-            var _ =
-                    send(
-                            KVGrpc.getRangeMethod(),
-                            probe().setSerializable(true).build(),
-                            Blocking.deadline(CALL_TIMEOUT),
-                            interceptor);
-        } catch (StatusRuntimeException e) {
-            throw named(e);
-        }
+    /// Makes a small read, whose headers an interceptor can see.
+    ResponseHeader readWith(ClientInterceptor interceptor) {
+        RangeRequest read = probe().setSerializable(true).build();
+        return call(KVGrpc.getRangeMethod(), read, CALL_TIMEOUT, interceptor).getHeader();
     }
 
     /// Asks for a watch with an ID, ends it at once, and returns the ID that it got.
@@ -343,39 +291,35 @@ final class SourceMember implements AutoCloseable {
                 LeaseTimeToLiveRequest.newBuilder().setID(lease).build());
     }
 
-    /// Hashes the history up to a revision, or up to the newest one if that is 0.
-    HashKVResponse hash(long revision) {
-        return call(
-                MaintenanceGrpc.getHashKVMethod(),
-                HashKVRequest.newBuilder().setRevision(revision).build(),
-                HASH_TIMEOUT);
-    }
-
-    void snapshot(OutputStream out) throws IOException, InterruptedException {
+    void snapshot(OutputStream out, SnapshotGuard guard) throws IOException, InterruptedException {
         try (ResponseStream<SnapshotResponse> call =
                 new ResponseStream<>(
                         channel,
                         MaintenanceGrpc.getSnapshotMethod(),
                         within(SNAPSHOT_TIMEOUT),
                         SnapshotRequest.getDefaultInstance())) {
-            for (SnapshotResponse part = call.next(); part != null; part = call.next()) {
-                part.getBlob().writeTo(out);
+            while (true) {
+                if (call.awaitNext(guard.checkIfDue())) {
+                    SnapshotResponse part = call.next();
+                    if (part == null) {
+                        return;
+                    }
+                    part.getBlob().writeTo(out);
+                }
             }
         } catch (StatusException e) {
             throw named(e);
         }
     }
 
-    /// Watches all keys, and returns once etcd has created the watch.
+    /// Watches all keys, and returns once etcd has created the watch. It asks for no fragments, because their cost to etcd
+    /// grows with the square of a revision's events.
     ///
     /// @param from the first revision, or 0 for the next one
     Watch watch(long from) throws InterruptedException {
         return new Watch(
-                WatchCreateRequest.newBuilder()
-                        .setRangeEnd(LOWEST_KEY)
-                        .setStartRevision(from)
-                        .setFragment(true),
-                CallOptions.DEFAULT);
+                WatchCreateRequest.newBuilder().setRangeEnd(LOWEST_KEY).setStartRevision(from),
+                CallOptions.DEFAULT.withMaxInboundMessageSize(EVENTS_BYTES_MAX));
     }
 
     /// One watch on a stream of its own. One thread reads it, and any thread may close it.
@@ -403,25 +347,17 @@ final class SourceMember implements AutoCloseable {
         /// Waits for the next response, which may name a compaction that has ended the watch.
         WatchResponse next() throws InterruptedException {
             try {
-                return checked(call.next());
+                WatchResponse response = call.next();
+                if (response != null
+                        && (!response.getCanceled() || response.getCompactRevision() > 0)) {
+                    return response;
+                }
+                close();
+                String reason = response == null ? "" : ": " + response.getCancelReason();
+                throw Status.ABORTED.withDescription("the watch has ended" + reason).asException();
             } catch (StatusException e) {
                 throw named(e);
             }
-        }
-
-        private WatchResponse checked(@Nullable WatchResponse response) throws StatusException {
-            if (response == null
-                    || (response.getCanceled() && response.getCompactRevision() == 0)) {
-                close();
-                throw Status.ABORTED
-                        .withDescription(
-                                "the watch has ended"
-                                        + (response == null
-                                                ? ""
-                                                : ": " + response.getCancelReason()))
-                        .asException();
-            }
-            return response;
         }
 
         @Override
@@ -434,9 +370,13 @@ final class SourceMember implements AutoCloseable {
         return call(method, request, CALL_TIMEOUT);
     }
 
-    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+    private <Q, A> A call(
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Duration timeout,
+            ClientInterceptor... interceptors) {
         try {
-            return send(method, request, Blocking.deadline(timeout));
+            return send(method, request, Blocking.deadline(timeout), interceptors);
         } catch (StatusRuntimeException e) {
             throw named(e);
         }
@@ -486,7 +426,9 @@ final class SourceMember implements AutoCloseable {
     }
 
     private StatusRuntimeException named(Exception failure) {
-        Status status = Status.fromThrowable(failure);
+        // A session closes the connection to a blocked member.
+        Status status =
+                connection.isShutdown() ? Status.DEADLINE_EXCEEDED : Status.fromThrowable(failure);
         if (String.valueOf(status.getDescription()).startsWith(endpoint())) {
             // The login within a call has failed.
             return status.asRuntimeException();

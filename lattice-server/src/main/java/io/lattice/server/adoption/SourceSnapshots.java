@@ -1,7 +1,10 @@
 package io.lattice.server.adoption;
 
+import com.google.common.collect.Comparators;
 import io.grpc.Deadline;
+import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.groups.Blocking;
+import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.statemachine.backup.SnapshotExport;
 import io.lattice.statemachine.backup.SnapshotFile;
 import java.io.IOException;
@@ -14,7 +17,10 @@ import java.util.function.BooleanSupplier;
 /// Fetches etcd's snapshots, and limits the share of its time that etcd spends on them. Thread-safe.
 final class SourceSnapshots {
 
-    private static final Duration PAUSE_MIN = Duration.ofSeconds(5);
+    private static final Duration PAUSE_MIN = Duration.ofSeconds(1);
+
+    /// The pause after an abandoned snapshot doubles up to this. It holds even if clients wait.
+    private static final Duration BACK_OFF_MAX = Duration.ofMinutes(1);
 
     /// The longest that a needed snapshot waits. etcd may compact the missing changes meanwhile.
     private static final Duration WAIT_MAX = Duration.ofSeconds(30);
@@ -26,7 +32,10 @@ final class SourceSnapshots {
 
     private final ScratchFiles scratch;
     private final BooleanSupplier urgent;
-    private volatile long nextNanos = System.nanoTime();
+    private volatile long endedNanos = System.nanoTime();
+    private volatile Duration pause = Duration.ZERO;
+    private volatile long lastBytes;
+    private volatile Duration backOff = Duration.ZERO;
 
     /// Reads a verified snapshot.
     interface Reader {
@@ -41,21 +50,27 @@ final class SourceSnapshots {
         this.scratch = scratch;
     }
 
+    /// Returns the size of the last snapshot that was asked for.
+    long lastBytes() {
+        return lastBytes;
+    }
+
     boolean isRested() {
-        return System.nanoTime() - nextNanos >= 0;
+        return System.nanoTime() - endedNanos >= pause.toNanos();
     }
 
     /// Fetches a snapshot into a temporary file, and passes it to a reader. Unless that is urgent, it first waits for
     /// the end of the pause or [#WAIT_MAX].
-    void fetch(SourceMember member, Reader reader) throws IOException, InterruptedException {
+    void fetch(SourceAccess access, SourceMember member, Reader reader)
+            throws IOException, InterruptedException {
         Deadline patience = Blocking.deadline(WAIT_MAX);
+        Thread.sleep(backOff.minusNanos(System.nanoTime() - endedNanos));
         while (!isRested() && !patience.isExpired() && !urgent.getAsBoolean()) {
             Thread.sleep(POLL_PAUSE);
         }
-        scratch.requireFreeBytes(member.status().getDbSize());
         Path path = scratch.create();
         try {
-            download(member, path);
+            download(access, member, path);
             try (SnapshotFile file = SnapshotFile.open(path)) {
                 var _ = file.digest(true);
                 reader.read(new SnapshotExport(file));
@@ -65,15 +80,24 @@ final class SourceSnapshots {
         }
     }
 
-    private void download(SourceMember member, Path path) throws IOException, InterruptedException {
+    private void download(SourceAccess access, SourceMember member, Path path)
+            throws IOException, InterruptedException {
         // This renews an expired token, which a stream cannot do.
         var _ = member.revision();
+        StatusResponse status = member.status();
+        lastBytes = status.getDbSize();
+        scratch.requireFreeBytes(lastBytes);
         long began = System.nanoTime();
-        try (OutputStream out = Files.newOutputStream(path)) {
-            member.snapshot(out);
+        try (OutputStream out = Files.newOutputStream(path);
+                SnapshotGuard guard = new SnapshotGuard(access, member, status)) {
+            member.snapshot(out, guard);
+            backOff = Duration.ZERO;
+        } catch (SourceException | StatusRuntimeException e) {
+            backOff = Comparators.min(backOff.multipliedBy(2).plus(PAUSE_MIN), BACK_OFF_MAX);
+            throw new SourceException("a snapshot was abandoned: " + SourceException.describe(e));
         } finally {
-            long now = System.nanoTime();
-            nextNanos = now + Math.max(PAUSE_MIN.toNanos(), PAUSE_FACTOR * (now - began));
+            endedNanos = System.nanoTime();
+            pause = PAUSE_MIN.plusNanos(PAUSE_FACTOR * (endedNanos - began));
         }
     }
 }

@@ -38,7 +38,7 @@ final class Switchover {
         this.tenant = tenant;
         this.member = member;
         this.clock = clock;
-        this.attempt = tenant.adoption().getAttempt();
+        this.attempt = tenant.attempt();
     }
 
     /// Switches, or throws. After a failure, the caller must abort the attempt and lift the aborted fences.
@@ -87,7 +87,7 @@ final class Switchover {
                         tenant.name(),
                         revision);
                 copy.complete(revision, deadline);
-                if (CopyVerifier.differ(member.authStatus(), tenant.state().auth())) {
+                if (UserFollower.differ(member, tenant.state().auth())) {
                     throw new SourceException("etcd's users have changed, and are not copied yet");
                 }
                 requireTime(deadline);

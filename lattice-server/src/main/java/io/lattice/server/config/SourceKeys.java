@@ -27,6 +27,7 @@ final class SourceKeys {
 
     private final String name;
     private final ConfigKey<List<URI>> endpoints;
+    private final ConfigKey<List<URI>> metricsUrls;
     private final ConfigKey<Path> ca;
     private final ConfigKey<Path> certificate;
     private final ConfigKey<Path> key;
@@ -39,16 +40,16 @@ final class SourceKeys {
         this.name = name;
         this.endpoints =
                 ConfigKey.required(prefix + "endpoints", ValueType.someOf(ValueType.url()));
+        this.metricsUrls =
+                ConfigKey.optional(prefix + "metrics_urls", ValueType.someOf(ValueType.url()));
         this.ca = ConfigKey.optional(prefix + "tls_ca_path", ValueType.path());
         this.certificate = ConfigKey.optional(prefix + "tls_chain_path", ValueType.path());
         this.key = ConfigKey.optional(prefix + "tls_key_path", ValueType.path());
         this.user = ConfigKey.withDefault(prefix + "user", ConfigKeys.ANY_NAME, "root");
         this.password = ConfigKey.optional(prefix + "password_path", ValueType.path());
         this.compareInterval =
-                ConfigKey.withDefault(
-                        prefix + "compare_interval",
-                        BackupKeys.duration(Duration.ofDays(1)),
-                        Duration.ofMinutes(15));
+                ConfigKey.optional(
+                        prefix + "compare_interval", BackupKeys.duration(Duration.ofDays(1)));
     }
 
     /// Returns the name of the source that an environment variable is about, or null.
@@ -58,7 +59,8 @@ final class SourceKeys {
     }
 
     List<ConfigKey<?>> all() {
-        return List.of(endpoints, ca, certificate, key, user, password, compareInterval);
+        return List.of(
+                endpoints, metricsUrls, ca, certificate, key, user, password, compareInterval);
     }
 
     /// Returns all configured sources by name, and reports the keys that contradict each other.
@@ -84,12 +86,13 @@ final class SourceKeys {
         return new SourceConfig(
                 name,
                 urls,
+                Objects.requireNonNullElse(settings.get(metricsUrls), urls),
                 settings.getPath(ca),
                 settings.getPath(certificate),
                 settings.getPath(key),
                 settings.getOrDefault(user),
                 settings.getPath(password),
-                settings.getOrDefault(compareInterval));
+                settings.get(compareInterval));
     }
 
     private static void requireWith(Settings settings, ConfigKey<Path> needed, ConfigKey<?> given) {

@@ -8,7 +8,6 @@ import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Authentication;
-import io.lattice.gateway.auth.FollowedUsers;
 import io.lattice.gateway.inspect.InspectService;
 import io.lattice.gateway.inspect.NodeViews;
 import io.lattice.gateway.kv.KvService;
@@ -26,6 +25,7 @@ import io.lattice.gateway.routing.Diversion;
 import io.lattice.gateway.routing.GroupServices;
 import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.rpc.ArrivingTenants;
+import io.lattice.gateway.rpc.Authorities;
 import io.lattice.gateway.rpc.ClientApiVersion;
 import io.lattice.gateway.rpc.CorruptMember;
 import io.lattice.gateway.rpc.Headers;
@@ -40,6 +40,8 @@ import io.lattice.gateway.watch.WatchService;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.admin.AdminService;
 import io.lattice.server.adoption.ClientRelay;
+import io.lattice.server.adoption.FollowedTenants;
+import io.lattice.server.adoption.FollowedUsers;
 import io.lattice.server.config.LatticeConfig;
 import java.time.Duration;
 import java.util.List;
@@ -59,6 +61,7 @@ final class GroupApi {
     private final CorruptMember corruptMember;
     private final RequireLeader requireLeader;
     private final ArrivingTenants arriving;
+    private final FollowedTenants followed;
     private final ClientRelay relay;
     private final LeaseService leases;
     private final KvService keys;
@@ -101,19 +104,20 @@ final class GroupApi {
                         () -> node.tenants().get().of(name),
                         node.adoption(),
                         limits.timeout());
+        this.followed = new FollowedTenants(raft, relay);
+        Authorities authorities = new Authorities(raft, writes, relay);
         this.leases =
                 new LeaseService(
                         raft,
                         ticker,
                         headers,
                         limits,
-                        writes,
+                        authorities,
                         scans,
                         gate,
                         memory.bytesMax(),
-                        pools,
-                        relay);
-        this.keys = new KvService(raft, headers, limits, writes, scans, node.reads(), gate, relay);
+                        pools);
+        this.keys = new KvService(raft, headers, limits, authorities, scans, node.reads(), gate);
         this.waiting = new WaitingCalls(raft, headers, keys, leases, pools.of(Limit.WAITERS));
         this.watches =
                 new WatchService(
@@ -156,7 +160,8 @@ final class GroupApi {
                         authentication.gate(),
                         fence,
                         new FollowedUsers(raft, relay));
-        List<ServerInterceptor> beforeData = List.of(arriving, corruptMember, new SpaceGate(space));
+        List<ServerInterceptor> beforeData =
+                List.of(arriving, followed, corruptMember, new SpaceGate(space));
         return Stream.concat(dataServices().map(behind(beforeData)), clusterServices(space))
                 .map(behind(beforeAll))
                 .toList();
@@ -227,7 +232,10 @@ final class GroupApi {
                         "the check of arriving tenants' streams",
                         NodeContext.ACCESS_POLL_PAUSE,
                         arriving::endRefused),
-                node.logged("the check of relayed calls", ClientRelay.POLL_PAUSE, relay::poll),
+                node.logged(
+                        "the check of relayed calls",
+                        NodeContext.ACCESS_POLL_PAUSE,
+                        followed::poll),
                 PeriodicTask.logged(
                         node.threads().watchHistory(),
                         "the check for a leader",
@@ -275,6 +283,11 @@ final class GroupApi {
     /// is corrupt.
     boolean isCorrupt(int keyspace) {
         return corruptMember.isCorrupt(keyspace);
+    }
+
+    /// Returns whether a keyspace follows an etcd that is out of reach.
+    boolean isCutOff(int keyspace) {
+        return relay.isCutOff(keyspace);
     }
 
     LinearizableGate gate() {

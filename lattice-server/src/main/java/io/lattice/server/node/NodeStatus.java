@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /// Reports this node's state to the health endpoints: leadership, alarms, readiness, and whether
 /// reads succeed. Leadership and reads are reported as healthy only if they are healthy in every
-/// Raft group in which the node serves tenants. Alarms are reported only for the default tenant.
+/// Raft group in which the node serves tenants. Alarms, and the loss of a followed etcd, are
+/// reported only for the default tenant.
 /// Thread-safe.
 final class NodeStatus implements NodeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStatus.class);
@@ -52,7 +53,9 @@ final class NodeStatus implements NodeHealth {
     public boolean hasLeader() {
         Collection<HostedGroup> served = needed();
         return (!served.isEmpty() || groups.isSpare())
-                && served.stream().allMatch(HostedGroup::hasLeader);
+                && served.stream().allMatch(HostedGroup::hasLeader)
+                && !ofDefaultTenant((group, tenant) -> group.api().isCutOff(tenant.keyspace()))
+                        .orElse(false);
     }
 
     /// Returns the served groups that have tenants, or all if none has. No client misses an empty group.

@@ -115,10 +115,10 @@ public final class MoveRequests {
     }
 
     private static void requireMovable(String name, Route route, KeyspaceState state) {
-        if (state.getResidence().hasAdoption()) {
+        if (state.getResidence().hasAdoption() || state.getResidence().getClosed()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which is adopting an etcd; allowed a tenant after `lattice adopt finish` or `cancel`"
+                    "found the tenant %s, which is adopting an etcd or has cancelled that; allowed a tenant after `lattice adopt finish`"
                             .formatted(name));
         }
         if (state.getResidence().getState() == Residence.State.ARRIVING

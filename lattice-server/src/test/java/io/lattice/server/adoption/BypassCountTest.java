@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lattice.proto.store.DirectClients;
 import io.lattice.statemachine.Seeds;
 import java.io.IOException;
+import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,13 +19,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Clients call etcd's members directly, and members restart, at random. The verdict allows a switch only after a
 /// quiet time that was seen without a gap.
 @Tag(Seeds.MODEL)
-class BypassCountTest {
+class BypassCountTest implements BypassCount.Pages {
     private static final int QUIET_SECONDS = 10;
     private static final int PAUSE_SECONDS_MAX = 5;
 
     private final ModelEtcd etcd = new ModelEtcd();
-    private final List<SourceMember> members =
-            Stream.generate(etcd::connect).limit(ModelEtcd.MEMBERS).toList();
+    private List<URI> members =
+            IntStream.range(0, ModelEtcd.MEMBERS)
+                    .mapToObj(id -> URI.create("http://etcd" + id + ".test"))
+                    .toList();
     private final long[] calls = new long[ModelEtcd.MEMBERS];
     private int streaming = -1;
     private int renewing = -1;
@@ -34,23 +37,39 @@ class BypassCountTest {
         return Seeds.ofModel(30);
     }
 
+    @Override
+    public List<URI> urls() {
+        return members;
+    }
+
+    @Override
+    public boolean mayHaveV2Keys(SourceMember member) {
+        return false;
+    }
+
     /// The first member has the adoption's own watch. A relayed keepalive is on one page only.
-    private EtcdCounters read(SourceMember member) throws IOException {
+    @Override
+    public EtcdCounters read(URI member) throws IOException {
         int id = members.indexOf(member);
         if (id == restarted) {
             calls[id] = 0;
-            throw new IOException("the member is not proven yet");
+            throw new IOException("the member is down");
         }
         long streams = IntStream.of(0, streaming, renewing).filter(other -> other == id).count();
         renewing = renewing == id ? -1 : renewing;
-        return new EtcdCounters("server_id=\"%x\"".formatted(id), calls[id], streams);
+        return new EtcdCounters(
+                Integer.toHexString(id),
+                Map.of("calls", calls[id]),
+                Map.of("Watch", streams),
+                true,
+                0);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
     void aSwitchIsSafeOnlyAfterAQuietTime(long seed) throws InterruptedException {
         SplittableRandom random = new SplittableRandom(seed);
-        BypassCount count = new BypassCount(members, members.getFirst(), this::read);
+        BypassCount count = new BypassCount(etcd.connect(), this);
         long now = 1_000;
         DirectClients found = count.check(DirectClients.getDefaultInstance(), now);
         long quietSince = now;
@@ -78,10 +97,11 @@ class BypassCountTest {
 
     @Test
     void aMemberWithoutAnEndpointIsNamed() throws InterruptedException {
-        BypassCount count = new BypassCount(members.subList(0, 2), members.getFirst(), this::read);
+        members = members.subList(0, 2);
+        BypassCount count = new BypassCount(etcd.connect(), this);
 
         DirectClients found = count.check(DirectClients.getDefaultInstance(), 1);
 
-        assertThat(AdoptionVerdict.bypass(found, 1)).contains("no endpoint for the member 2");
+        assertThat(AdoptionVerdict.bypass(found, 1)).contains("no metrics of the member 2");
     }
 }

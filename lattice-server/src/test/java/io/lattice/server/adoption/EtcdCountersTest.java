@@ -3,6 +3,7 @@ package io.lattice.server.adoption;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class EtcdCountersTest {
@@ -22,7 +23,17 @@ class EtcdCountersTest {
                 """;
 
         assertThat(EtcdCounters.parse(page, "lattice-7"))
-                .isEqualTo(new EtcdCounters("server_id=\"8e9e\"", 1_200_002, 3));
+                .isEqualTo(
+                        new EtcdCounters(
+                                "8e9e",
+                                Map.of(
+                                        "unary calls of client version 3.6",
+                                        1_200_000L,
+                                        "stream calls of client version lattice-77",
+                                        2L),
+                                Map.of("Watch", 3L),
+                                true,
+                                0));
     }
 
     @Test
@@ -35,7 +46,7 @@ class EtcdCountersTest {
                 grpc_server_handled_total{grpc_code="OK",grpc_method="LeaseKeepAlive"} 103
                 """;
 
-        assertThat(EtcdCounters.parse(page, "lattice-7").streams()).isEqualTo(2);
+        assertThat(EtcdCounters.parse(page, "lattice-7").streams()).isEqualTo(Map.of("Watch", 2L));
     }
 
     @Test

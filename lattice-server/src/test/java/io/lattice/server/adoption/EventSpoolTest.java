@@ -16,10 +16,9 @@ class EventSpoolTest {
         return new EventSpool(new ScratchFiles(folder), bytesMax);
     }
 
-    private static WatchResponse response(int number, boolean fragment) {
+    private static WatchResponse response(int number) {
         return WatchResponse.newBuilder()
                 .setWatchId(number)
-                .setFragment(fragment)
                 .setCancelReason("x".repeat(1 << 20))
                 .build();
     }
@@ -28,9 +27,9 @@ class EventSpoolTest {
     void responsesKeepTheirOrderAcrossFilesThatHaveNoNames() throws Exception {
         try (EventSpool spool = spool(30 << 20)) {
             for (int i = 0; i < 60; i++) {
-                spool.add(response(i, false));
+                spool.add(response(i));
                 if (i >= 20) {
-                    assertThat(spool.poll(Duration.ZERO)).isEqualTo(response(i - 20, false));
+                    assertThat(spool.poll(Duration.ZERO)).isEqualTo(response(i - 20));
                 }
             }
 
@@ -39,15 +38,15 @@ class EventSpoolTest {
     }
 
     @Test
-    void fragmentsWaitForTheLastOneAndTheSizeIsBounded() throws Exception {
+    void theSizeIsBounded() throws Exception {
         try (EventSpool spool = spool(3 << 20)) {
-            spool.add(response(1, true));
-            assertThat(spool.poll(Duration.ZERO)).isNull();
-            spool.add(response(2, false));
+            spool.add(response(1));
 
-            assertThatThrownBy(() -> spool.add(response(3, false)))
+            spool.add(response(2));
+
+            assertThatThrownBy(() -> spool.add(response(3)))
                     .hasMessageContaining("allowed 3145728");
-            assertThat(spool.poll(Duration.ZERO)).isEqualTo(response(1, true));
+            assertThat(spool.poll(Duration.ZERO)).isEqualTo(response(1));
         }
     }
 }

@@ -37,7 +37,8 @@ final class InterceptorOrderTest {
     private static final String OF_GROUP =
             OF_PORT
                     + " LearnerCalls ClientApiVersion RequireLeader AuthGate TenantFence FollowedUsers";
-    private static final String OF_DATA = OF_GROUP + " ArrivingTenants CorruptMember SpaceGate";
+    private static final String OF_DATA =
+            OF_GROUP + " ArrivingTenants FollowedTenants CorruptMember SpaceGate";
 
     /// Calls start on an event loop.
     private static final EventExecutor LOOP = new DefaultEventExecutor();

@@ -6,6 +6,7 @@ import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
 import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.lease.Lessor;
 import io.lattice.statemachine.mvcc.EntryBatch;
@@ -62,7 +63,8 @@ final class AdoptionOperations {
             case LEASE_TIMES -> inheritTimes(batch, before.id(), step.getLeaseTimes());
             case FINISH -> {
                 batch.setResidence(
-                        before.id(), before.residence().toBuilder().clearAdoption().build());
+                        before.id(),
+                        before.residence().toBuilder().clearAdoption().clearClosed().build());
                 yield null;
             }
             case STEP_NOT_SET ->
@@ -72,7 +74,7 @@ final class AdoptionOperations {
     }
 
     private static boolean isOutdated(Keyspace before, AdoptionStep step, long term) {
-        if (step.hasBegin()) {
+        if (step.hasBegin() || (step.hasFinish() && before.isClosedCopy())) {
             return false;
         }
         Adoption known = before.residence().getAdoption();
@@ -212,6 +214,7 @@ final class AdoptionOperations {
         imports.discardSome(batch, before, after);
         if (!after.getDiscarding()) {
             after.setState(Residence.State.SERVING).clearAdoption().clearSource().clearImports();
+            after.setClosed(batch.featureLevel() >= FeatureLevel.BRIDGED_GAPS);
         }
         batch.setResidence(keyspace, after.build());
         // The empty source lets later data begin a timeline, although it does not descend from the
@@ -227,7 +230,10 @@ final class AdoptionOperations {
     private @Nullable Refusal append(
             EntryBatch batch, Keyspace before, AdoptionStep.Append append) {
         int keyspace = before.id();
-        Refusal refusal = imports.append(batch, before, append.getPart());
+        Refusal refusal =
+                append.getBridgesGap()
+                        ? bridge(batch, before, append.getPart())
+                        : imports.append(batch, before, append.getPart());
         if (refusal != null) {
             return refusal;
         }
@@ -238,5 +244,23 @@ final class AdoptionOperations {
             lessor.dropIfUnused(batch, keyspace, lease);
         }
         return null;
+    }
+
+    private @Nullable Refusal bridge(EntryBatch batch, Keyspace before, ImportStep.Append part) {
+        Residence.Builder marked = before.residence().toBuilder();
+        marked.getAdoptionBuilder().setGapAfter(before.completeRevision());
+        Refusal refusal = imports.append(batch, before.withResidence(marked.build()), part);
+        if (refusal != null) {
+            return refusal;
+        }
+        // No segment may lead across the gap, so the backup begins a new chain after it.
+        BackupMark.Builder mark = before.backup().toBuilder();
+        if (mark.getHeld()) {
+            long second = marked.getAdoption().getReport().getCurrentSecond();
+            mark.setHeld(false).setGaps(mark.getGaps() + 1).setGapSecond(second);
+        }
+        batch.setBackup(before.id(), mark.setVersion(mark.getVersion() + 1).build());
+        Keyspace after = batch.keyspace(before.id());
+        return after.isIncomplete() ? null : edit(batch, after, Adoption.Builder::clearGapAfter);
     }
 }

@@ -42,8 +42,18 @@ final class ImportOperations {
         this.tokens = tokens;
     }
 
-    /// Returns the reason to refuse a command for a keyspace that is being imported, or null.
+    /// Returns the reason to refuse a command for a keyspace that is being imported or is closed, or null.
     static @Nullable Refusal refusal(Keyspace keyspace, Command command) {
+        if (keyspace.isClosedCopy()) {
+            boolean writes =
+                    command.hasPut()
+                            || command.hasDeleteRange()
+                            || command.hasTxn()
+                            || command.hasCompact()
+                            || command.hasLeaseGrant()
+                            || (command.hasAuth() && !command.getAuth().hasLogin());
+            return writes ? Refusal.COPY_CANCELLED : null;
+        }
         if (!keyspace.isArriving()) {
             return null;
         }
@@ -218,6 +228,7 @@ final class ImportOperations {
         boolean told =
                 before.isFollowing()
                         && !before.isIncomplete()
+                        && !before.isBridging()
                         && !records.isEmpty()
                         && records.getLast().hasBoundary();
         if (before.isFollowing() && !told) {

@@ -56,6 +56,19 @@ public record SnapshotExport(SnapshotFile file) {
         return revision[0];
     }
 
+    /// Returns whether a restore with `--bump-revision` has left its empty record after a revision.
+    boolean wasBumpedAfter(long revision) throws IOException {
+        boolean[] found = {false};
+        file.database()
+                .read(
+                        EtcdSchema.KEY,
+                        (key, value) ->
+                                found[0] |=
+                                        value.length == 0
+                                                && EtcdSchema.revision(key).main() > revision);
+        return found[0];
+    }
+
     /// Returns whether etcd had removed all compacted records.
     public boolean isSettled() throws IOException {
         return file.meta().finished() == compactRevision();

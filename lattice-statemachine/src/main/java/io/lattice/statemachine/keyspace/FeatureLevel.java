@@ -34,11 +34,14 @@ public final class FeatureLevel {
     /// The level from which an adoption's report has a lineage, and all members prove each other's connections to etcd.
     public static final int LINEAGES = 7;
 
+    /// The level from which an adoption bridges a missed compaction, and leaves its tenant closed when it is cancelled.
+    public static final int BRIDGED_GAPS = 8;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return LINEAGES;
+        return BRIDGED_GAPS;
     }
 }

@@ -96,8 +96,21 @@ public record Keyspace(
         return isArriving() && !residence.getWhole();
     }
 
+    /// Returns whether the newest changes follow a gap, and are therefore no history that etcd has had.
+    public boolean isBridging() {
+        return isFollowing() && residence.getAdoption().getGapAfter() > 0;
+    }
+
+    /// Returns whether the keyspace refuses clients, who would take it for the etcd that it has followed.
+    public boolean isClosedCopy() {
+        return isServing() && residence.getClosed();
+    }
+
     /// Returns the newest revision of which the keyspace has all changes.
     public long completeRevision() {
+        if (isBridging()) {
+            return residence.getAdoption().getGapAfter();
+        }
         boolean partial =
                 isFollowing() && isIncomplete() && residence.getChangeSub() != Integer.MAX_VALUE;
         return partial ? revision - 1 : revision;

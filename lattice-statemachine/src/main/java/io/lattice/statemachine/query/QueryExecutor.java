@@ -256,7 +256,7 @@ public final class QueryExecutor {
     }
 
     private void requirePermitted(int keyspace, RangeRequest request) {
-        requireServing(keyspace);
+        requireOpen(keyspace);
         AuthState auth = view.auth(keyspace);
         if (auth.enabled()) {
             require(caller.permissions(auth).read(request.getKey(), request.getRangeEnd()));
@@ -264,7 +264,7 @@ public final class QueryExecutor {
     }
 
     private void requirePermitted(int keyspace, TxnRequest request) {
-        requireServing(keyspace);
+        requireOpen(keyspace);
         AuthState auth = view.auth(keyspace);
         if (auth.enabled()) {
             // A read-only transaction attaches no key to a lease.
@@ -285,6 +285,12 @@ public final class QueryExecutor {
             throw new RefusalException(
                     state.isAdopting() ? Refusal.COPY_INCOMPLETE : Refusal.ARRIVING);
         }
+    }
+
+    /// Checks like [#requireServing], and that the keyspace is not the empty rest of a cancelled adoption.
+    public void requireOpen(int keyspace) {
+        requireServing(keyspace);
+        require(view.keyspaces().get(keyspace).isClosedCopy() ? Refusal.COPY_CANCELLED : null);
     }
 
     private static void require(@Nullable Refusal refusal) {

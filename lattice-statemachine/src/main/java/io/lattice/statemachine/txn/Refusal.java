@@ -54,6 +54,10 @@ public enum Refusal {
     NOT_RELAYED(
             Code.UNAVAILABLE,
             "lattice: the tenant cannot relay calls to its etcd at present; see `lattice adopt status`"),
+    /// The tenant's adoption was cancelled.
+    COPY_CANCELLED(
+            Code.FAILED_PRECONDITION,
+            "lattice: the tenant's copy of etcd was deleted, so point its clients back to etcd; `lattice adopt finish` opens the empty tenant"),
     /// The copy of a running etcd is not at a state that etcd has had.
     COPY_INCOMPLETE(
             Code.UNAVAILABLE,

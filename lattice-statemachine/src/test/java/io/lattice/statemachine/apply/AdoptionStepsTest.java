@@ -8,12 +8,16 @@ import io.lattice.proto.command.AdoptionStep;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseTick;
+import io.lattice.proto.command.RaiseLevel;
+import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.history.LeaseTtl;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
 import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.lease.LeaseReader;
 import io.lattice.statemachine.mvcc.ReadView;
@@ -163,6 +167,50 @@ class AdoptionStepsTest {
         try (StoreDriver replica = driver.replica(root.resolve("replica"))) {
             assertThat(StoredBytes.of(replica.store())).isEqualTo(StoredBytes.of(driver.store()));
         }
+    }
+
+    @Test
+    void nothingOfAGapCountsAsCompleteBeforeItsCompaction() throws IOException {
+        AdoptionStep.Builder first = append(change(6), change(8));
+        first.getAppendBuilder().setBridgesGap(true);
+        apply(first);
+        driver.crash();
+
+        assertThat(state().completeRevision()).isEqualTo(4);
+
+        AdoptionStep.Builder last = append(HistoryExport.boundary(9, 9));
+        last.getAppendBuilder().setBridgesGap(true);
+        apply(last);
+
+        assertThat(state().completeRevision()).isEqualTo(9);
+        assertThat(state().compactRevision()).isEqualTo(9);
+    }
+
+    @Test
+    void aCancelledCopyRefusesClientsUntilItIsFinished() throws IOException {
+        Command put =
+                Command.newBuilder()
+                        .setKeyspace(KEYSPACE)
+                        .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")))
+                        .build();
+        RangeRequest read = RangeRequest.newBuilder().setKey(put.getPut().getKey()).build();
+        driver.apply(
+                Command.newBuilder()
+                        .setRaiseLevel(RaiseLevel.newBuilder().setLevel(FeatureLevel.BRIDGED_GAPS))
+                        .build());
+
+        while (state().isAdopting()) {
+            apply(step().setCancel(DISCARD));
+        }
+        driver.crash();
+
+        assertThat(driver.apply(put)).isEqualTo(new Outcome.Refused(Refusal.COPY_CANCELLED));
+        assertThatThrownBy(() -> driver.read(query -> query.range(KEYSPACE, read)))
+                .hasMessageContaining("was deleted");
+
+        apply(step().setFinish(AdoptionStep.Finish.getDefaultInstance()));
+
+        assertThat(driver.apply(put)).isInstanceOf(Outcome.Applied.class);
     }
 
     private Outcome advance(long fence, SwitchAttempt.Stage stage, long revision) {

@@ -111,7 +111,8 @@ public final class BackupShipper implements AutoCloseable {
                 .filter(tenant ->
                         tenant.group().isReadyLeader()
                                 && tenant.group().has(FeatureLevel.BACKUPS)
-                                && (tenant.state().isServing() || tenant.state().isFollowing()))
+                                && (tenant.state().isServing() || tenant.state().isFollowing())
+                                && !tenant.state().isBridging())
                 .toList();
     }
 

@@ -1,4 +1,4 @@
-package io.lattice.gateway.auth;
+package io.lattice.server.adoption;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -10,10 +10,10 @@ import io.grpc.Status;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.RefusableListener;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
-import io.lattice.gateway.rpc.EtcdRelay;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -36,13 +36,13 @@ import java.util.concurrent.Executor;
 /// users. A user that etcd has deleted is therefore refused at once, although the copy learns of that later.
 ///
 /// If etcd cannot be asked, only its user `root` is served, or everybody if it has authentication disabled. The calls
-/// that repair an adoption never depend on etcd. Runs on the call's event loop, behind [AuthGate].
+/// that repair an adoption never depend on etcd. Runs on the call's event loop, behind `AuthGate`.
 public final class FollowedUsers implements ServerInterceptor {
     private final GroupHandle group;
-    private final EtcdRelay relay;
+    private final ClientRelay relay;
 
     /// Creates the interceptor for the tenants of one Raft group.
-    public FollowedUsers(GroupHandle group, EtcdRelay relay) {
+    public FollowedUsers(GroupHandle group, ClientRelay relay) {
         this.group = group;
         this.relay = relay;
     }
@@ -58,7 +58,7 @@ public final class FollowedUsers implements ServerInterceptor {
     }
 
     /// The frequent requests that the relay serves are left out, because it confirms the users in the same round trip.
-    /// Its other requests are not, because only [AuthGate] may have checked their caller, and against earlier users.
+    /// Its other requests are not, because only `AuthGate` may have checked their caller, and against earlier users.
     private boolean needsConfirmation(String method, Object request, AuthState users) {
         return switch (request) {
             case PutRequest _, DeleteRangeRequest _, LeaseKeepAliveRequest _ -> false;
@@ -113,7 +113,6 @@ public final class FollowedUsers implements ServerInterceptor {
                     now.id(),
                     users,
                     mayBeUnconfirmed(users),
-                    request instanceof AuthenticateRequest login ? login.getName() : null,
                     () -> onLoop(() -> resume(request)),
                     failure -> onLoop(() -> close(failure.getStatus())));
         }

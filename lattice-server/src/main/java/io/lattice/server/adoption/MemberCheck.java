@@ -1,0 +1,106 @@
+package io.lattice.server.adoption;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import io.lattice.proto.etcdserverpb.DowngradeRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.StatusResponse;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Finds out whether a connection leads to one member of an etcd that can be followed. Its calls change nothing, and
+/// harm no release of etcd.
+record MemberCheck(SourceMember member) {
+    private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
+    private static final String ALLOWED =
+            "allowed etcd 3.5 or later on all members. An older one can move by a swap of the program, a snapshot or `lattice migrate`; see docs/move-from-etcd.md";
+
+    /// Proxies add these headers to a response. etcd's gRPC responses have none of them.
+    private static final List<String> ADDED_HEADERS = List.of("server", "via", "date");
+
+    /// etcd's own `grpc-proxy` ignores the requested ID of a watch, and counts from 0.
+    private static final long WATCH_ID = 7;
+
+    private static final int READS = 3;
+
+    /// Connects, logs in, and returns the status of a working voter, which may be behind a proxy.
+    StatusResponse requireVoter() throws SourceException {
+        member.logIn();
+        StatusResponse status = member.status();
+        Matcher version = SUPPORTED.matcher(status.getVersion());
+        require(
+                status.getHeader().getClusterId() != 0,
+                "found a server without a cluster ID, such as kine; allowed etcd 3.5 or later");
+        require(version.matches(), "found version %s; %s".formatted(status.getVersion(), ALLOWED));
+        require(
+                !status.getIsLearner(),
+                "found a learner; allowed a voting member, so leave this endpoint out");
+        if (status.getLeader() == 0) {
+            throw Status.UNAVAILABLE
+                    .withDescription(member.endpoint() + ": the member has no leader")
+                    .asRuntimeException();
+        }
+        requireClusterVersion(Integer.parseInt(version.group(1)));
+        return status;
+    }
+
+    /// A member of 3.4 crashes when it applies `AuthStatus`. Over gRPC, only the validation of a downgrade reveals the
+    /// version of the whole cluster. Lattice refuses that call in its own words.
+    private void requireClusterVersion(int minor) throws SourceException {
+        DowngradeRequest.Builder request =
+                DowngradeRequest.newBuilder()
+                        .setAction(DowngradeRequest.DowngradeAction.VALIDATE)
+                        .setVersion("3." + (minor - 1));
+        try {
+            var _ = member.call(MaintenanceGrpc.getDowngradeMethod(), request.build());
+        } catch (StatusRuntimeException e) {
+            String text = SourceException.describe(e);
+            require(
+                    !text.contains("this is no etcd"),
+                    "found a node of this or another Lattice cluster; allowed etcd");
+            if (!text.contains("downgrade")) {
+                throw e;
+            }
+            // A later release joins no cluster with a member of 3.4.
+            require(
+                    minor > 5,
+                    "found a cluster version below 3.5, as in an unfinished upgrade; " + ALLOWED);
+        }
+    }
+
+    /// An HTTP/2 proxy can send each call to another server, so no proof would hold for the next call.
+    void requireNoProxy() throws SourceException, InterruptedException {
+        AtomicReference<Metadata> headers = new AtomicReference<>();
+        Set<Long> ids = new HashSet<>();
+        var capture = MetadataUtils.newCaptureMetadataInterceptor(headers, new AtomicReference<>());
+        for (int i = 0; i < READS; i++) {
+            ids.add(member.readWith(capture).getMemberId());
+        }
+        Set<String> names = Objects.requireNonNull(headers.get()).keys();
+        for (String name : ADDED_HEADERS) {
+            require(!names.contains(name), proxy("adds the header `%s`".formatted(name)));
+        }
+        require(ids.size() == 1, proxy("spreads one connection's calls over several members"));
+        require(
+                member.createdWatchId(WATCH_ID) == WATCH_ID,
+                proxy("renumbers watches, as `etcd grpc-proxy` does"));
+    }
+
+    private static String proxy(String evidence) {
+        return "found an HTTP/2 proxy, which %s; allowed a member of etcd or a TCP proxy"
+                .formatted(evidence);
+    }
+
+    private void require(boolean condition, String problem) throws SourceException {
+        if (!condition) {
+            throw new SourceException(member.endpoint() + ": " + problem);
+        }
+    }
+}

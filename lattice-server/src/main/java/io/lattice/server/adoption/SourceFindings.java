@@ -1,0 +1,57 @@
+package io.lattice.server.adoption;
+
+import io.lattice.gateway.audit.VisibleText;
+import io.lattice.proto.etcdserverpb.StatusResponse;
+import io.lattice.proto.store.DirectClients;
+import io.lattice.server.time.Durations;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Tells an operator what a source is like, what following costs it, and what a switch will need.
+final class SourceFindings {
+    private SourceFindings() {}
+
+    static List<String> of(SourceAccess access, SourceCluster.Survey source)
+            throws InterruptedException {
+        StatusResponse status = source.status();
+        SourceMember member = source.member();
+        List<String> lines = new ArrayList<>();
+        int members = member.members().getMembersCount();
+        Duration interval = access.config().compareIntervalAt(status.getDbSize());
+        lines.add(
+                "Found:   etcd %s with %d member(s) and a file of %s"
+                        .formatted(status.getVersion(), members, size(status.getDbSize())));
+        lines.add(
+                "Cost:    one watch, a few small calls a second, and a snapshot now, every %s, and after an outage or a change of users"
+                        .formatted(Durations.format(interval)));
+        try (SourceMetrics metrics = access.openMetrics()) {
+            long quota = metrics.quotaBytes(status);
+            if (quota < Long.MAX_VALUE) {
+                lines.add(
+                        "Budget:  etcd's file grows during a snapshot, which Lattice abandons before %s of the quota of %s are used"
+                                .formatted(
+                                        size(SnapshotGuard.bytesMax(status, quota)), size(quota)));
+            }
+            String obstacle =
+                    new BypassCount(member, metrics)
+                            .check(DirectClients.getDefaultInstance(), 0)
+                            .getFailure();
+            lines.add(
+                    obstacle.isEmpty()
+                            ? "Switch:  possible once all clients use Lattice"
+                            : "Switch:  needs --force unless you mend this: " + obstacle);
+        }
+        if (!SourceCluster.alarms(status).isEmpty()) {
+            lines.add("Alarm:   etcd has NOSPACE, so relayed writes fail too until the switch");
+        }
+        if (member.authStatus(SourceMember.CALL_TIMEOUT).getEnabled()) {
+            lines.add("Users:   a change holds relayed calls and keepalives for one snapshot");
+        }
+        return lines.stream().map(VisibleText::line).toList();
+    }
+
+    private static String size(long bytes) {
+        return Math.ceilDiv(bytes, 1 << 20) + " MiB";
+    }
+}
