@@ -60,6 +60,15 @@ class EtcdCluster:
         self._wait_until_ready()
         return time.monotonic() - began
 
+    def upgrade(self, binary: pathlib.Path) -> None:
+        """Replaces the program of one node after the other."""
+        self._binary = binary
+        for number, (node, port) in enumerate(zip(self._nodes, self._ports, strict=True)):
+            node_process.stop([self._servers[number]])
+            self._servers[number] = NodeProcess(f"etcd {node}", self._command(node, port),
+                                                self._directory / f"{node}.log", own_session=True)
+            self._wait_until_ready()
+
     def _make_certificates(self):
         try:
             certificates.make(self._tls)
