@@ -260,6 +260,7 @@ class ArchitectureTest {
                     .whereLayer("lock")
                     .mayOnlyAccessLayers("kv", "lease", "auth", "rpc", "raft");
 
+    /// The lease clock may tell the kinds of log commands apart, because an `AdoptionStep` can bring leases.
     @ArchTest
     static final ArchRule CORE_SERVICES_DO_NOT_ASK_ABOUT_ADOPTIONS =
             noClasses()
@@ -277,7 +278,7 @@ class ArchitectureTest {
                                             access.getTarget()
                                                     .getFullName()
                                                     .matches(
-                                                            ".*(Adopt|isFollowing|isSwitching|hasSwitched|isClosedCopy).*")))
+                                                            ".*(Adopt(?!ionStep)|isFollowing|isSwitching|hasSwitched|isClosedCopy).*")))
                     .because("a tenant's Authority decides its calls");
 
     /// Writing and reading share requests, and not each other.
