@@ -26,6 +26,11 @@ public record LatticeKind(
         boolean placed,
         int founders)
         implements ServerKind {
+
+    /// A section for tests that take much CPU time, which must not cause elections.
+    public static final String PATIENT_NODES =
+            "[raft]\nelection_timeout_min_ms = 1500\nelection_timeout_max_ms = 3000\n";
+
     /// The minimum cost. Clients wait 2 s for their first response, which several hashes at the
     /// usual cost would use up while other tests run.
     static final int BCRYPT_COST = 4;

@@ -39,7 +39,7 @@ class ConsoleTasksTest {
 
     @BeforeAll
     static void start() throws IOException {
-        TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(SampleData.PATIENT_NODES), 1);
+        TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(LatticeKind.PATIENT_NODES), 1);
         data = new SampleData(cluster.client(0));
         data.fill();
         leases = LeaseGrpc.newBlockingStub(cluster.client(0).channel());

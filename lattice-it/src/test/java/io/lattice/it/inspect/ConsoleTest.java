@@ -61,7 +61,7 @@ class ConsoleTest {
                 CLUSTERS.plain(
                         "console",
                         new LatticeKind(
-                                SampleData.PATIENT_NODES
+                                LatticeKind.PATIENT_NODES
                                         + "[backup]\nto = \"%s\"\n"
                                                 .formatted(CLUSTERS.directory("backup"))),
                         3);

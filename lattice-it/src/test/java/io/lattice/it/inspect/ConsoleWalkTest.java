@@ -20,7 +20,7 @@ class ConsoleWalkTest {
 
     @Test
     void everyPageShowsItsDataWithoutAnError() throws Exception {
-        TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(SampleData.PATIENT_NODES), 1);
+        TestCluster cluster = CLUSTERS.plain("node", new LatticeKind(LatticeKind.PATIENT_NODES), 1);
         new SampleData(cluster.client(0)).fill();
 
         try (ConsoleProcess console =

@@ -74,7 +74,7 @@ class InspectCommandsTest {
 
     @BeforeAll
     static void start() {
-        cluster = CLUSTERS.plain("inspected", new LatticeKind(SampleData.PATIENT_NODES), 3);
+        cluster = CLUSTERS.plain("inspected", new LatticeKind(LatticeKind.PATIENT_NODES), 3);
     }
 
     @BeforeEach

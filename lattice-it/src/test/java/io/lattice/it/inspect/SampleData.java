@@ -16,9 +16,6 @@ import java.util.List;
 
 /// Fills a cluster with keys like those of a small Kubernetes and some applications.
 record SampleData(NodeClient client) {
-    /// The browser and the commands take much CPU time, which must not cause elections.
-    static final String PATIENT_NODES =
-            "[raft]\nelection_timeout_min_ms = 1500\nelection_timeout_max_ms = 3000\n";
 
     static final String DEPLOYMENT = "/registry/deployments/shop/checkout";
     static final String SECRET = "/registry/secrets/shop/database";

@@ -46,7 +46,11 @@ class LeaseFaultTest {
         // A request may wait for an election on a busy machine.
         cluster =
                 CLUSTERS.plain(
-                        "lattice", new LatticeKind("[limits]\nrequest_timeout_ms = 30000\n"), 3);
+                        "lattice",
+                        new LatticeKind(
+                                LatticeKind.PATIENT_NODES
+                                        + "[limits]\nrequest_timeout_ms = 30000\n"),
+                        3);
     }
 
     @AfterEach

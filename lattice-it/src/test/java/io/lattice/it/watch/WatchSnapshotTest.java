@@ -33,12 +33,12 @@ class WatchSnapshotTest {
 
     /// Hardly any log is kept behind a snapshot. Whole files of it go, and none before there are 1,024 entries to drop.
     private static final String SMALL_LOG =
-            """
-            [raft]
-            snapshot_threshold_entries = 300
-            log_retained_entries = 0
-            segment_size_bytes = 4194304
-            """;
+            LatticeKind.PATIENT_NODES
+                    + """
+                    snapshot_threshold_entries = 300
+                    log_retained_entries = 0
+                    segment_size_bytes = 4194304
+                    """;
 
     /// Enough for the log to lose its begin twice.
     private static final int AWAY_WRITES = 2_600;
