@@ -7,7 +7,6 @@ import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.mvcc.RecordCodec;
 import io.lattice.statemachine.query.KeyspaceHash;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -145,22 +144,15 @@ public final class SnapshotComparison {
             equal &= theirs != null && theirs.checksum() == checksum(own);
             // A record that has outlived the compaction cannot have been superseded before it.
             if (theirs != null && at.main() <= compacted && !theirs.mayBeGarbage()) {
-                equal &= isLive(at, key, compacted);
+                equal &= copy.keyspace(keyspace).isLive(at, key, compacted);
             }
-        } else if (isLive(at, key, copy.revision(keyspace))) {
+        } else if (copy.keyspace(keyspace).isLive(at, key, copy.revision(keyspace))) {
             try {
                 ended.accept(own.getKey());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
         }
-    }
-
-    private boolean isLive(Revision at, byte[] key, long revision) {
-        byte[] live = copy.keyspace(keyspace).get(key, revision);
-        return live != null
-                && RecordCodec.modRevision(live) == at.main()
-                && RecordCodec.modSub(live) == at.sub();
     }
 
     private static long checksum(KeyChange change) {

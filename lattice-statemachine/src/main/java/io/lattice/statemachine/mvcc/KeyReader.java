@@ -1,5 +1,6 @@
 package io.lattice.statemachine.mvcc;
 
+import io.lattice.statemachine.keyspace.Revision;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,14 @@ public interface KeyReader {
 
     /// Returns the record of a key at a main revision, or null if the key did not exist then.
     byte @Nullable [] get(byte[] key, long revision);
+
+    /// Returns whether a key has, at a main revision, the value that a change gave it.
+    default boolean isLive(Revision change, byte[] key, long revision) {
+        byte[] live = get(key, revision);
+        return live != null
+                && RecordCodec.modRevision(live) == change.main()
+                && RecordCodec.modSub(live) == change.sub();
+    }
 
     /// Returns the latest record of a key, or null, for a caller that needs only the header. The
     /// value may be missing.

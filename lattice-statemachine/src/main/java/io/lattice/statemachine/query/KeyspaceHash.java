@@ -14,7 +14,6 @@ import io.lattice.statemachine.txn.ResponseHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /// Computes etcd's HashKV for one keyspace (one tenant's key-value store), with exactly etcd's
 /// result.
@@ -72,7 +71,7 @@ public final class KeyspaceHash {
         if (settled
                 && at.main() <= compactRevision
                 && !change.getDeleted()
-                && !isLive(at, key, compactRevision)) {
+                && !reader.isLive(at, key, compactRevision)) {
             include(at, key, record);
         } else {
             var _ = add(at, key, record);
@@ -136,7 +135,8 @@ public final class KeyspaceHash {
             throw new ReadStoppedException();
         }
         boolean deletion = RecordCodec.isTombstone(record);
-        if (revision.main() <= compactRevision && (deletion || !isLive(revision, key, liveAt))) {
+        if (revision.main() <= compactRevision
+                && (deletion || !reader.isLive(revision, key, liveAt))) {
             return true;
         }
         include(revision, key, record);
@@ -151,13 +151,6 @@ public final class KeyspaceHash {
                         ? KeyValue.newBuilder().setKey(RecordCodec.userKey(key)).build()
                         : RecordCodec.toKeyValue(key, record);
         crc.update(stored.toByteArray());
-    }
-
-    private boolean isLive(Revision revision, byte[] key, long at) {
-        byte @Nullable [] live = reader.get(key, at);
-        return live != null
-                && RecordCodec.modRevision(live) == revision.main()
-                && RecordCodec.modSub(live) == revision.sub();
     }
 
     private void addRevision(Revision revision, boolean deletion) {
