@@ -35,6 +35,13 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
     }
 
     private void checkAdoption(TenantReport tenant) {
+        if (tenant.getCancelled()) {
+            findings.warning(
+                    "Tenant %s refuses clients, because its adoption was cancelled."
+                            .formatted(tenant.getName()),
+                    "Once no client of etcd points there, `lattice adopt finish --tenant %s` opens it, empty."
+                            .formatted(tenant.getName()));
+        }
         if (tenant.getFollowingFails()) {
             findings.warning(
                     "LatticeAdoptionFailing",

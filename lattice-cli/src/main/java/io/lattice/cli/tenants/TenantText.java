@@ -57,6 +57,7 @@ final class TenantText {
             case SUSPENDED -> "suspended";
             case MOVING -> "moving to " + tenant.getDocument().getMoveTo();
             case FOLLOWING -> "a copy of a running etcd";
+            case CANCELLED -> "refuses clients after `lattice adopt cancel`";
             case RESTORING -> "being restored, or a standby";
             case ERASING -> "being erased: run `lattice tenant erase` again";
             case MISSING -> "not in its group";

@@ -227,6 +227,8 @@ class SourceOutageTest {
                 .hasMessageContaining("was deleted");
         assertThatThrownBy(() -> trial.lattice().client(0).linearizableProbe())
                 .hasMessageContaining("was deleted");
+        assertThat(List.of(trial.runOnCluster("status"), trial.runOnCluster("tenant", "list")))
+                .allSatisfy(result -> assertThat(result.out()).contains("refuses clients"));
         trial.start("prod");
         trial.awaitRelayedWrite(0);
     }

@@ -341,6 +341,7 @@ final class NodeReports implements ViewExchange.Source {
         return tenant.getAlarmsCount() > 0
                 || tenant.hasGapSeconds()
                 || tenant.getFollowing()
+                || tenant.getCancelled()
                 || (tenant.getQuotaBytes() > 0
                         && 2 * tenant.getStoredBytes() > tenant.getQuotaBytes())
                 || tenant.getBackup().getLagSeconds() > tenant.getBackup().getIntervalSeconds()
@@ -379,6 +380,7 @@ final class NodeReports implements ViewExchange.Source {
         }
         AdoptionStatus adoption = AdoptionVerdict.of(tenant.name(), hosted.state());
         report.setFollowing(adoption.hasAdoption())
+                .setCancelled(adoption.getClosed())
                 .setFollowingFails(!adoption.getProblem().isEmpty());
         long gapSecond = hosted.state().backup().getGapSecond();
         if (gapSecond > 0) {

@@ -166,6 +166,9 @@ public final class TenantListing {
         if (!TenantSettings.isActive(document)) {
             return TenantStatus.State.SUSPENDED;
         }
+        if (residence.getClosed()) {
+            return TenantStatus.State.CANCELLED;
+        }
         if (residence.hasAdoption() && residence.getState() == Residence.State.ARRIVING) {
             return TenantStatus.State.FOLLOWING;
         }
