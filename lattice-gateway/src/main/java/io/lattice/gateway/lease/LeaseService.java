@@ -232,10 +232,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                                 route,
                                 id,
                                 users -> {
+                                    Permissions permissions = caller.permissions(users);
                                     if (users.enabled()) {
-                                        requireRenewable(
-                                                route.keyspace(), caller.permissions(users), id);
+                                        requireRenewable(route.keyspace(), permissions, id);
                                     }
+                                    return permissions.requester();
                                 },
                                 answer::renewed,
                                 answer::failed,

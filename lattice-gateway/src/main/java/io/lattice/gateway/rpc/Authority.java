@@ -8,8 +8,10 @@ import io.lattice.proto.command.Command;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.Requester;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /// Decides a tenant's writes and leases. That is the group's own log, or the etcd that the tenant follows. Reads and
@@ -46,13 +48,13 @@ public interface Authority {
 
     /// Renews a lease.
     ///
-    /// @param permit throws a [RefusalException] unless these users allow a renewal that had to wait; it may block
+    /// @param permit returns the caller, or throws a [RefusalException] unless these users allow the renewal; it may block
     /// @param renewed receives the TTL, or 0 if there is no such lease
     /// @param locally renews the lease through the log, and responds
     void renew(
             Route route,
             long lease,
-            Consumer<AuthState> permit,
+            Function<AuthState, Requester> permit,
             LongConsumer renewed,
             Consumer<ProposalFailure> failed,
             Runnable locally);

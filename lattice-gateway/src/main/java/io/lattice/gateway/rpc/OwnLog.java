@@ -9,8 +9,10 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.Requester;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 
 /// The authority of every tenant that serves by itself.
@@ -47,7 +49,7 @@ record OwnLog(GroupHandle group, WritePacer writes) implements Authority {
     public void renew(
             Route route,
             long lease,
-            Consumer<AuthState> permit,
+            Function<AuthState, Requester> permit,
             LongConsumer renewed,
             Consumer<ProposalFailure> failed,
             Runnable locally) {

@@ -11,15 +11,12 @@ import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
-import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.etcdserverpb.AuthEnableRequest;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
-import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
@@ -30,7 +27,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -152,60 +148,58 @@ class ChangedUsersTest {
             }
 
             requireHeld(gone);
-            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
+            if (deleted) {
+                assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
+            }
+            Files.delete(obstacle);
+            trial.await("the users are copied", AdoptionStatus::getVerified);
+            if (!deleted) {
+                assertThatThrownBy(() -> holder.renew(7))
+                        .hasMessageContaining("invalid auth token");
+            }
         }
-        Files.delete(obstacle);
-        trial.await("the users are copied", AdoptionStatus::getVerified);
+        assertThatThrownBy(() -> KVGrpc.newBlockingStub(gone).range(READ))
+                .hasMessageContaining("invalid auth token");
         assertThatThrownBy(() -> trial.token("gone", "one"))
                 .hasMessageContaining("authentication failed");
         assertThat(trial.etcd().client(0).revision()).isEqualTo(2);
     }
 
-    @Test
-    void aLockOutlastsChangesOfTheUsers(@TempDir Path folder) throws Exception {
-        TestCluster etcd = clusters.secure("lock-etcd", new EtcdKind(true), 1);
-        TestCluster lattice =
-                clusters.plain("lock", new LatticeKind(Trial.secureSource("prod", etcd)), 1);
+    @ParameterizedTest
+    @ValueSource(strings = {"etcd-3.5", "etcd"})
+    void aLockOutlastsChangesOfTheUsersUntilItsHolderLosesAccess(String program) throws Exception {
         Trial trial =
-                start(
-                        new Trial(etcd, lattice, "default"),
+                follow(
+                        "lock",
+                        program,
+                        "role add all",
+                        "role grant-permission all readwrite --prefix  --",
+                        "role add spare",
                         "user add app:one",
-                        "user grant-role app root");
-        trial.etcdctl("auth", "enable");
-        Await.until("the users are in force", Trial.LIMIT, () -> !login(lattice, "app").isEmpty());
-        etcd.client(0).grantWithKeys(7, 9, "lock", 1);
-        List<String> command =
-                List.of(
-                        Tools.pinned("etcdctl").toString(),
-                        "--endpoints=" + lattice.endpoints(),
-                        "--user=app:one",
-                        "lease",
-                        "keep-alive",
-                        "7");
+                        "user grant-role app all",
+                        "user grant-role app spare",
+                        "auth enable");
+        trial.etcd().client(0).grantWithKeys(7, 600, "lock", 1);
+        Channel app = trial.as("app", "one", 0);
+        try (Witness holder = new Witness(app);
+                Witness root = new Witness(trial.as("root", "secret", 0))) {
+            trial.etcdctl("user", "add", "copied:two");
+            Await.until(
+                    "the user is copied",
+                    Trial.LIMIT,
+                    () -> !trial.token("copied", "two").isEmpty());
+            var _ = KVGrpc.newBlockingStub(app).range(READ);
+            trial.blockSnapshots();
 
-        try (ServerProcess holder =
-                ServerProcess.start("holder", command, Map.of(), folder.resolve("log"))) {
-            for (String user : List.of("first", "second")) {
-                trial.etcdctl("user", "add", user + ":one");
-                Await.until(
-                        "the user is copied", Trial.LIMIT, () -> !login(lattice, user).isEmpty());
-                int before = holder.logText().length();
-                Await.until(
-                        "the lease is renewed",
-                        Trial.LIMIT,
-                        () -> holder.logText().substring(before).contains("TTL(9)"),
-                        holder::logText);
+            for (String change :
+                    List.of("user add other:two", "user delete copied", "role delete spare")) {
+                trial.etcdctl(change.split(" "));
+                assertThat(List.of(holder.renew(7), root.renew(7))).as(change).containsOnly(600L);
             }
 
-            assertThat(trial.etcdctl("get", "--prefix", "lock")).isNotEmpty();
+            trial.etcdctl("user", "revoke-role", "app", "all");
+            assertThatThrownBy(() -> holder.renew(7)).hasMessageContaining("UNAVAILABLE");
         }
-    }
-
-    private static String login(TestCluster lattice, String user) {
-        return AuthGrpc.newBlockingStub(lattice.client(0).channel())
-                .authenticate(
-                        AuthenticateRequest.newBuilder().setName(user).setPassword("one").build())
-                .getToken();
     }
 
     @Test

@@ -1,14 +1,18 @@
 package io.lattice.it.adoption;
 
 import com.google.common.io.ByteStreams;
+import com.google.common.primitives.Bytes;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.TestCluster;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +29,7 @@ final class Forwarder implements AutoCloseable {
     private volatile URI target;
     private volatile URI scrapeTarget;
     private volatile long bytesMax = Long.MAX_VALUE;
+    private volatile Duration delay = Duration.ZERO;
 
     Forwarder(TestCluster server) throws IOException {
         target = URI.create(server.clientUrl(0));
@@ -55,6 +60,11 @@ final class Forwarder implements AutoCloseable {
     /// Makes every new connection fall silent after so many bytes from the server, like a very slow link.
     void stallAfter(long bytes) {
         bytesMax = bytes;
+    }
+
+    /// Delays all bytes in both directions.
+    void delay(Duration eachWay) {
+        delay = eachWay;
     }
 
     /// Ends all connections, and refuses new ones until the next redirection.
@@ -103,10 +113,17 @@ final class Forwarder implements AutoCloseable {
         }
     }
 
-    private static void copy(Socket from, Socket to, long bytesMax) {
+    private void copy(Socket from, Socket to, long bytesMax) {
         try (to) {
             to.setTcpNoDelay(true);
-            ByteStreams.limit(from.getInputStream(), bytesMax).transferTo(to.getOutputStream());
+            InputStream in = ByteStreams.limit(from.getInputStream(), bytesMax);
+            for (int first = in.read(); first >= 0; first = in.read()) {
+                Uninterruptibles.sleepUninterruptibly(delay);
+                to.getOutputStream()
+                        .write(
+                                Bytes.concat(
+                                        new byte[] {(byte) first}, in.readNBytes(in.available())));
+            }
             ByteStreams.exhaust(from.getInputStream());
         } catch (IOException e) {
             LOG.debug("a connection has ended", e);

@@ -11,6 +11,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import java.io.File;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -87,5 +88,21 @@ class SourceBudgetTest {
         trial.awaitEqual();
         assertThat(trial.lattice().process(0).logText())
                 .containsSubsequence("exceeds maximum size", "copies a snapshot");
+    }
+
+    @Test
+    void theStatusSaysThatWorkWaitsForASlowEtcd() throws IOException {
+        TestCluster etcd = clusters.plain("slow-etcd", new EtcdKind(false), 1);
+        link = new Forwarder(etcd);
+        Trial trial = Trial.prepare(clusters, "slow", etcd, link.url(), "");
+        trial.start("prod");
+        trial.awaitEqual();
+
+        link.delay(Duration.ofMillis(900));
+
+        Await.until(
+                "following gives way",
+                Trial.LIMIT,
+                () -> trial.run("adopt", "status").out().contains("etcd responds slowly"));
     }
 }

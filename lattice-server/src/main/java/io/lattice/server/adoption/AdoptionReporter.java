@@ -26,6 +26,7 @@ final class AdoptionReporter implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptionReporter.class);
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration HOLDING_PAUSE = Duration.ofMillis(100);
     private static final Duration MARK_TIMEOUT = Duration.ofSeconds(10);
 
     private final AdoptedTenant tenant;
@@ -78,7 +79,10 @@ final class AdoptionReporter implements Runnable {
                 } catch (RuntimeException e) {
                     LOG.debug("the report about tenant {} is tried again", tenant.name(), e);
                 }
-                Thread.sleep(PAUSE);
+                Thread.sleep(
+                        AdoptionVerdict.holdsClients(tenant.adoption().getReport())
+                                ? HOLDING_PAUSE
+                                : PAUSE);
             }
         } catch (InterruptedException e) {
             LOG.debug("this node no longer follows etcd", e);

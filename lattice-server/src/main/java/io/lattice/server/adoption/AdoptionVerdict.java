@@ -35,7 +35,7 @@ public final class AdoptionVerdict {
     static final long RELAYED_SECONDS = 30;
 
     /// The lag from which nothing is relayed, and the lag from which a failure counts as the loss of etcd.
-    static final long LAG_SECONDS_MAX = 30;
+    private static final long LAG_SECONDS_MAX = 30;
 
     private static final long FAILING_LAG_SECONDS_MAX = 10;
 
@@ -47,6 +47,13 @@ public final class AdoptionVerdict {
         long lag = Instant.now().getEpochSecond() - report.getCurrentSecond();
         long lagMax = report.getFailure().isEmpty() ? LAG_SECONDS_MAX : FAILING_LAG_SECONDS_MAX;
         return report.getStopped() || lag > lagMax;
+    }
+
+    /// Returns whether relayed calls wait for a later report.
+    static boolean holdsClients(AdoptionReport report) {
+        boolean lags = Instant.now().getEpochSecond() - report.getCurrentSecond() > LAG_SECONDS_MAX;
+        return !report.getStopped()
+                && (lags || report.getUsersOutdated() || !report.getFailure().isEmpty());
     }
 
     /// Describes a tenant at present, without its size.

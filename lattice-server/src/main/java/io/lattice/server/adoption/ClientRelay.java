@@ -21,6 +21,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
@@ -33,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -162,7 +164,7 @@ public final class ClientRelay implements Authority {
     public void renew(
             Route route,
             long lease,
-            Consumer<AuthState> permit,
+            Function<AuthState, Requester> permit,
             LongConsumer renewed,
             Consumer<ProposalFailure> failed,
             Runnable locally) {

@@ -137,7 +137,7 @@ final class CopyWriter {
         endedLeases.addAll(ids);
     }
 
-    /// Replaces the users and roles if they are others. That ends the logins to the copy.
+    /// Replaces the users and roles if they are others.
     void users(Users users) throws IOException, InterruptedException {
         if (users.getSerializedSize() > FeatureLevel.SMALL_COMMAND_BYTES_MAX) {
             throw new SourceException(

@@ -21,7 +21,6 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
@@ -206,13 +205,7 @@ final class RelayedCall {
     /// Holds the call unless the leader vouches for the copy. Otherwise etcd may have been restored to another history
     /// with the same revisions, and would execute a write that cannot be acknowledged.
     private static void requireFollowed(Keyspace state) {
-        AdoptionReport report = state.residence().getAdoption().getReport();
-        boolean doubtful =
-                report.getUsersOutdated()
-                        || !report.getFailure().isEmpty()
-                        || Instant.now().getEpochSecond() - report.getCurrentSecond()
-                                > AdoptionVerdict.LAG_SECONDS_MAX;
-        if (doubtful && !report.getStopped()) {
+        if (AdoptionVerdict.holdsClients(state.residence().getAdoption().getReport())) {
             throw new RefusalException(Refusal.FENCED);
         }
     }

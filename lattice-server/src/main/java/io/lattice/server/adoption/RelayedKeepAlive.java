@@ -10,6 +10,7 @@ import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.auth.Requester;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
@@ -17,19 +18,19 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Renews one lease in a followed etcd. Unlike a [RelayedCall], it does not wait for the copy's keys, because that would cost
-/// locks. It blocks and fails in the same way.
+/// Renews one lease in a followed etcd. Unlike a [RelayedCall], it waits neither for the copy's keys nor for changed
+/// users, because that would cost locks. It blocks and fails in the same way.
 ///
 /// @param permit checks the caller against the users, which may have changed since the keepalive arrived
 record RelayedKeepAlive(
         GroupHandle group,
         Route route,
         long lease,
-        Consumer<AuthState> permit,
+        Function<AuthState, Requester> permit,
         RelayedCall call,
         Deadline deadline) {
     private static final Logger LOG = LoggerFactory.getLogger(RelayedKeepAlive.class);
@@ -65,20 +66,28 @@ record RelayedKeepAlive(
         return group.keyspace(route.keyspace());
     }
 
-    /// Returns empty if the member fails, or after a wait for changed users.
+    /// Returns empty if the member fails, or after a wait for users that etcd cannot vouch for.
     private OptionalLong renewOnce(SourceLink link, SourceLink.Answer answer)
             throws InterruptedException {
         AuthState users = state().auth();
-        permit.accept(users);
-        if (answer.position().authEnabled() && !link.confirms(answer, users)) {
+        String caller = permit.apply(users).name();
+        boolean changed = answer.position().authEnabled() && !link.confirms(answer, users);
+        SourceConnection connection = answer.connection();
+        if (changed && !(users.enabled() && link.isProven(connection))) {
             var _ =
                     Blocking.awaitState(
                             group, () -> !users.equals(state().auth()), memberDeadline());
             return OptionalLong.empty();
         }
         try {
+            if (changed) {
+                long revision = answer.position().authRevision();
+                var _ =
+                        permit.apply(
+                                connection.roles().of(users, caller, revision, memberDeadline()));
+            }
             return OptionalLong.of(
-                    answer.connection()
+                    connection
                             .member()
                             .send(
                                     LeaseGrpc.getLeaseKeepAliveMethod(),
@@ -86,8 +95,11 @@ record RelayedKeepAlive(
                                     memberDeadline())
                             .getTTL());
         } catch (StatusRuntimeException e) {
+            if (SourceMember.is(e, Refusal.USER_NOT_FOUND)) {
+                throw e;
+            }
             LOG.debug("a keepalive tries another member of etcd", e);
-            answer.connection().noteFailure();
+            connection.noteFailure();
             return OptionalLong.empty();
         }
     }

@@ -17,6 +17,7 @@ final class SnapshotGuard implements AutoCloseable {
     private static final int CHECKS_AHEAD = 20;
 
     private static final int CONNECTIONS_MAX = 12;
+    private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
     private final SourceMember observer;
     private final long quotaBytes;
@@ -27,10 +28,16 @@ final class SnapshotGuard implements AutoCloseable {
     SnapshotGuard(SourceAccess access, SourceMember member, StatusResponse status)
             throws SourceException, InterruptedException {
         try (SourceMetrics metrics = access.openMetrics()) {
-            this.quotaBytes = metrics.quotaBytes(status);
+            this.quotaBytes = orAssumed(metrics.quotaBytes(status), status);
         }
         this.bytesMax = bytesMax(status, quotaBytes);
         this.observer = connect(access, member.endpoint(), status.getHeader().getMemberId());
+    }
+
+    /// Replaces an unknown quota by etcd's default, or by the largest that etcd suggests if the file is above that.
+    static long orAssumed(long quotaBytes, StatusResponse status) {
+        long assumed = status.getDbSize() < DEFAULT_QUOTA_BYTES ? DEFAULT_QUOTA_BYTES : 8L << 30;
+        return quotaBytes == 0 ? assumed : quotaBytes;
     }
 
     /// Returns the size to which a snapshot may let etcd's file grow.

@@ -14,6 +14,7 @@ final class SourceConnection {
     private static final Duration OVERTAKEN_AFTER = Duration.ofMillis(500);
 
     private final SourceMember member;
+    private final SourceRoles roles;
 
     private volatile long reliableSinceNanos = System.nanoTime();
     private volatile boolean lost;
@@ -25,11 +26,16 @@ final class SourceConnection {
     /// Takes the connection that a member has now.
     SourceConnection(SourceMember member) {
         this.member = member;
+        this.roles = new SourceRoles(member);
         member.onDisconnect(() -> lost = true);
     }
 
     SourceMember member() {
         return member;
+    }
+
+    SourceRoles roles() {
+        return roles;
     }
 
     /// Makes the next call prefer another member.

@@ -26,12 +26,15 @@ final class SourceFindings {
                 "Cost:    one watch, a few small calls a second, and a snapshot now, every %s, and after an outage or a change of users"
                         .formatted(Durations.format(interval)));
         try (SourceMetrics metrics = access.openMetrics()) {
-            long quota = metrics.quotaBytes(status);
+            long known = metrics.quotaBytes(status);
+            long quota = SnapshotGuard.orAssumed(known, status);
             if (quota < Long.MAX_VALUE) {
                 lines.add(
-                        "Budget:  etcd's file grows during a snapshot, which Lattice abandons before %s of the quota of %s are used"
+                        "Budget:  etcd's file grows during a snapshot, which Lattice abandons before %s of %s quota of %s are used"
                                 .formatted(
-                                        size(SnapshotGuard.bytesMax(status, quota)), size(quota)));
+                                        size(SnapshotGuard.bytesMax(status, quota)),
+                                        known == 0 ? "an assumed" : "the",
+                                        size(quota)));
             }
             String obstacle =
                     new BypassCount(member, metrics)
@@ -46,7 +49,7 @@ final class SourceFindings {
             lines.add("Alarm:   etcd has NOSPACE, so relayed writes fail too until the switch");
         }
         if (member.authStatus(SourceMember.CALL_TIMEOUT).getEnabled()) {
-            lines.add("Users:   a change holds relayed calls and keepalives for one snapshot");
+            lines.add("Users:   a change holds relayed calls, except keepalives, for one snapshot");
         }
         return lines.stream().map(VisibleText::line).toList();
     }

@@ -17,6 +17,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.cp.client.CallFailures;
 import io.lattice.cp.client.Channels;
+import io.lattice.cp.client.ResponseStream;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthRoleListRequest;
@@ -72,6 +73,9 @@ final class SourceMember implements AutoCloseable {
 
     /// A window that tunes itself would make etcd answer a ping after each event.
     private static final int WINDOW_BYTES = 2 << 20;
+
+    /// etcd ends the reads that wait during an election in these words. They can be repeated.
+    private static final String LEADER_CHANGED = "etcdserver: leader changed";
 
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
     private static final Metadata.Key<String> TOKEN =
@@ -388,7 +392,8 @@ final class SourceMember implements AutoCloseable {
             Q request,
             Deadline deadline,
             ClientInterceptor... interceptors) {
-        for (boolean mayLogIn = login != null; ; mayLogIn = false) {
+        boolean mayLogIn = login != null;
+        while (true) {
             try {
                 return ClientCalls.blockingUnaryCall(
                         ClientInterceptors.intercept(channel, interceptors),
@@ -396,10 +401,12 @@ final class SourceMember implements AutoCloseable {
                         CallOptions.DEFAULT.withDeadline(deadline),
                         request);
             } catch (StatusRuntimeException e) {
-                if (!mayLogIn || !needsLogin(e)) {
+                if (mayLogIn && needsLogin(e)) {
+                    mayLogIn = false;
+                    logIn();
+                } else if (!LEADER_CHANGED.equals(e.getStatus().getDescription())) {
                     throw e;
                 }
-                logIn();
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.lattice.server.adoption;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Sets;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
@@ -28,7 +29,6 @@ final class SourceMetrics implements BypassCount.Pages, AutoCloseable {
 
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(3);
     private static final int PAGE_BYTES_MAX = 8 << 20;
-    private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
     private final HttpClient http;
     private final List<URI> urls;
@@ -66,8 +66,7 @@ final class SourceMetrics implements BypassCount.Pages, AutoCloseable {
         return EtcdCounters.parse(page.body(), label);
     }
 
-    /// Returns etcd's quota, which release 3.5 names only in its metrics. Without those, it assumes etcd's default, or
-    /// the largest that etcd suggests if the file is above that.
+    /// Returns etcd's quota, which release 3.5 names only in its metrics. Returns 0 if those cannot be read.
     long quotaBytes(StatusResponse status) throws InterruptedException {
         long quota = status.getDbSizeQuota();
         for (int i = 0; quota == 0 && i < urls.size(); i++) {
@@ -77,8 +76,7 @@ final class SourceMetrics implements BypassCount.Pages, AutoCloseable {
                 LOG.debug("the quota is not known from {}", urls.get(i), e);
             }
         }
-        long assumed = status.getDbSize() < DEFAULT_QUOTA_BYTES ? DEFAULT_QUOTA_BYTES : 8L << 30;
-        return quota < 0 ? Long.MAX_VALUE : quota == 0 ? assumed : quota;
+        return quota < 0 ? Long.MAX_VALUE : quota;
     }
 
     @Override
@@ -86,7 +84,7 @@ final class SourceMetrics implements BypassCount.Pages, AutoCloseable {
         if (!member.status().getVersion().startsWith("3.5.")) {
             return false;
         }
-        for (URI url : Set.copyOf(List.of(URI.create(member.endpoint()), urls.getFirst()))) {
+        for (URI url : Sets.union(Set.of(URI.create(member.endpoint())), Set.copyOf(urls))) {
             try {
                 HttpResponse<String> root = get(url.resolve("/v2/keys/"));
                 if (root.statusCode() == 401 || root.body().contains("\"nodes\"")) {

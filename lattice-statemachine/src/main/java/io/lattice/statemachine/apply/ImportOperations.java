@@ -1,6 +1,7 @@
 package io.lattice.statemachine.apply;
 
 import com.google.protobuf.ByteString;
+import io.lattice.proto.authpb.User;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.Boundary;
@@ -8,6 +9,7 @@ import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
@@ -44,23 +46,14 @@ final class ImportOperations {
 
     /// Returns the reason to refuse a command for a keyspace that is being imported or is closed, or null.
     static @Nullable Refusal refusal(Keyspace keyspace, Command command) {
-        if (keyspace.isClosedCopy()) {
-            boolean writes =
-                    command.hasPut()
-                            || command.hasDeleteRange()
-                            || command.hasTxn()
-                            || command.hasCompact()
-                            || command.hasLeaseGrant()
-                            || (command.hasAuth() && !command.getAuth().hasLogin());
-            return writes ? Refusal.COPY_CANCELLED : null;
-        }
-        if (!keyspace.isArriving()) {
+        if (!keyspace.isArriving() && !keyspace.isClosedCopy()) {
             return null;
         }
-        Refusal closed = keyspace.isAdopting() ? Refusal.ADOPTING : Refusal.ARRIVING;
+        Refusal arriving = keyspace.isAdopting() ? Refusal.ADOPTING : Refusal.ARRIVING;
+        Refusal closed = keyspace.isClosedCopy() ? Refusal.COPY_CANCELLED : arriving;
         return switch (command.getOperationCase()) {
             case PUT, DELETE_RANGE, TXN, COMPACT, LEASE_GRANT, LEASE_REVOKE -> closed;
-            case BACKUP_MARK -> keyspace.isFollowing() ? null : closed;
+            case BACKUP_MARK -> keyspace.isFollowing() || keyspace.isClosedCopy() ? null : closed;
             // Opening the copy would let two stores accept writes.
             case IMPORT_STEP -> keyspace.isAdopting() ? closed : null;
             // The imported users protect the keyspace at once, so the importer may have to log in.
@@ -260,10 +253,7 @@ final class ImportOperations {
             case LEASE ->
                     lessor.importLease(
                             batch, keyspace, record.getLease().getId(), record.getLease().getTtl());
-            case USERS -> {
-                batch.setAuth(keyspace, UserRecords.state(record.getUsers()));
-                tokens.takenAll(keyspace);
-            }
+            case USERS -> replaceUsers(batch, keyspace, UserRecords.state(record.getUsers()));
             case BOUNDARY -> {
                 Boundary boundary = record.getBoundary();
                 batch.raiseRevision(keyspace, boundary.getRevision());
@@ -277,6 +267,23 @@ final class ImportOperations {
                         .setCopied(true);
             }
             case KIND_NOT_SET -> throw new IllegalStateException("an empty record was accepted");
+        }
+    }
+
+    /// A login outlasts the change unless its user or its password is gone, as in etcd.
+    private void replaceUsers(EntryBatch batch, int keyspace, AuthState after) {
+        AuthState before = batch.keyspace(keyspace).auth();
+        batch.setAuth(keyspace, after);
+        if (!before.enabled() || !after.enabled()) {
+            tokens.takenAll(keyspace);
+            return;
+        }
+        for (User user : before.users()) {
+            String name = user.getName().toStringUtf8();
+            User kept = after.user(name);
+            if (kept == null || !kept.getPassword().equals(user.getPassword())) {
+                tokens.taken(keyspace, name);
+            }
         }
     }
 

@@ -1,4 +1,4 @@
-package io.lattice.server.adoption;
+package io.lattice.cp.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

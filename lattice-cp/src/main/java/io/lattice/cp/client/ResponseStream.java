@@ -1,4 +1,4 @@
-package io.lattice.server.adoption;
+package io.lattice.cp.client;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.MessageLite;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// calls fetch one response at a time, with two thread switches each, so a busy node would fall behind etcd's watch.
 ///
 /// The event loop receives, one other thread reads, and any thread may close the stream.
-final class ResponseStream<A extends MessageLite> implements AutoCloseable {
+public final class ResponseStream<A extends MessageLite> implements AutoCloseable {
     /// Receiving pauses while this much is unread. Each response counts [#RESPONSE_BYTES] more.
     static final int UNREAD_BYTES_MAX = 1 << 20;
 
@@ -32,7 +32,7 @@ final class ResponseStream<A extends MessageLite> implements AutoCloseable {
     private @Nullable Status end;
 
     /// Starts the call. A bidirectional one stays open after its request.
-    <Q> ResponseStream(
+    public <Q> ResponseStream(
             Channel channel, MethodDescriptor<Q, A> method, CallOptions options, Q request) {
         ClientCall<Q, A> started =
                 channel.newCall(method, options.withExecutor(MoreExecutors.directExecutor()));
@@ -46,7 +46,7 @@ final class ResponseStream<A extends MessageLite> implements AutoCloseable {
     }
 
     /// Waits until [#next] would not block, and returns false if the deadline comes first.
-    synchronized boolean awaitNext(Deadline deadline) throws InterruptedException {
+    public synchronized boolean awaitNext(Deadline deadline) throws InterruptedException {
         while (unread.isEmpty() && end == null) {
             if (deadline.isExpired()) {
                 return false;
@@ -57,7 +57,7 @@ final class ResponseStream<A extends MessageLite> implements AutoCloseable {
     }
 
     /// Waits for the next response. Returns null after the last one of a call that has succeeded.
-    @Nullable A next() throws StatusException, InterruptedException {
+    public @Nullable A next() throws StatusException, InterruptedException {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
