@@ -201,7 +201,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                         "LatticeStandbyStalled",
                         "The standby or restore of tenant %s has made no progress for %s."
                                 .formatted(tenant, Durations.format(Duration.ofSeconds(seconds))),
-                        "Run its `lattice backup follow` or `lattice backup restore` again, and read its output.");
+                        "Run its `lattice backup follow` or `lattice backup restore` again, and read its output. Check that the original cluster still backs up there.");
             }
         });
     }

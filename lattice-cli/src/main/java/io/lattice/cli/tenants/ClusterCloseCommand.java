@@ -1,14 +1,17 @@
 package io.lattice.cli.tenants;
 
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.Confirmation;
 import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.CloseClusterRequest;
+import io.lattice.proto.admin.ConnectedClients;
 import io.lattice.proto.admin.DescribeAccessRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// Implements `lattice cluster close`.
@@ -30,6 +33,8 @@ final class ClusterCloseCommand extends AdminCommand {
                     "A common name or subject alternative name. Your own certificate must be among them.")
     private List<String> administrators = new ArrayList<>();
 
+    @Mixin private Confirmation confirmation = new Confirmation();
+
     ClusterCloseCommand(Map<String, String> environment) {
         super(environment);
     }
@@ -38,14 +43,15 @@ final class ClusterCloseCommand extends AdminCommand {
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         CloseClusterRequest request =
                 CloseClusterRequest.newBuilder().addAllAdministrators(administrators).build();
-        AccessStatus before =
-                cluster.admin(
-                        admin -> admin.describeAccess(DescribeAccessRequest.getDefaultInstance()));
-        AccessStatus access = cluster.admin(admin -> admin.closeCluster(request));
+        DescribeAccessRequest plan =
+                DescribeAccessRequest.newBuilder()
+                        .addAllPlannedAdministrators(administrators)
+                        .build();
+        AccessStatus before = cluster.admin(admin -> admin.describeAccess(plan));
         if (before.getState() == AccessStatus.State.OPEN) {
-            err().println(
-                            "lattice: warning: the default tenant's clients are locked out unless it lists them, which `lattice tenant set default --identity` does");
+            confirm(before.getCutOff());
         }
+        AccessStatus access = cluster.admin(admin -> admin.closeCluster(request));
         for (String former : before.getAdministratorsList()) {
             if (!access.getAdministratorsList().contains(former)) {
                 err().printf(
@@ -63,5 +69,20 @@ final class ClusterCloseCommand extends AdminCommand {
                 access,
                 "the cluster is closed, and its administrators are "
                         + String.join(", ", access.getAdministratorsList()));
+    }
+
+    private void confirm(ConnectedClients cutOff) throws IOException {
+        for (String name : cutOff.getNamesList()) {
+            err().println("lattice: warning: closing cuts off the open connections of " + name);
+        }
+        for (String node : cutOff.getSilentNodesList()) {
+            err().printf("lattice: warning: node %s has not named its clients%n", node);
+        }
+        err().println(
+                        "lattice: warning: the default tenant's clients are locked out unless it lists them, which `lattice tenant set default --identity` does. `lattice cluster open` takes a closing back");
+        err().flush();
+        if (Confirmation.isAtTerminal()) {
+            confirmation.require("Close the cluster?");
+        }
     }
 }

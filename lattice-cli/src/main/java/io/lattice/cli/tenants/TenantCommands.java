@@ -52,6 +52,7 @@ public final class TenantCommands {
     private static CommandLine cluster(Map<String, String> environment) {
         return new CommandLine(new ClusterParent())
                 .addSubcommand(new ClusterCloseCommand(environment))
+                .addSubcommand(new ClusterOpenCommand(environment))
                 .addSubcommand(new ClusterAccessCommand(environment));
     }
 

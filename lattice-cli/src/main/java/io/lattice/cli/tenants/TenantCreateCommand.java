@@ -37,6 +37,12 @@ final class TenantCreateCommand extends AdminCommand {
                     "Take over the data that a group has under this name, whoever has owned it. --group chooses among several copies.")
     private boolean keepData;
 
+    @Option(
+            names = "--empty",
+            description =
+                    "Let a tenant whose data is lost start empty, although the backup has data of it.")
+    private boolean empty;
+
     TenantCreateCommand(Map<String, String> environment) {
         super(environment);
     }
@@ -49,13 +55,19 @@ final class TenantCreateCommand extends AdminCommand {
                         .setGroup(group)
                         .setSettings(options.settings())
                         .setKeepData(keepData)
+                        .setEmpty(empty)
                         .setRequestId(UUID.randomUUID().toString())
                         .build();
         TenantStatus created = cluster.admin(admin -> admin.createTenant(request));
         AccessWarnings.ofOpenCluster(cluster, err());
         say(
                 created,
-                "tenant %s is created in group %s"
-                        .formatted(tenant, created.getDocument().getGroup()));
+                "tenant %s %s in group %s"
+                        .formatted(
+                                tenant,
+                                created.getExisted()
+                                        ? "exists already, with its data,"
+                                        : "is created",
+                                created.getDocument().getGroup()));
     }
 }

@@ -49,12 +49,13 @@ final class TenantPromoteCommand extends AdminCommand {
                                 .formatted(importer.droppedRevision());
         say(
                 importer.state(),
-                "tenant %s %s, and is at revision %d; %s%s"
+                "tenant %s %s, and is at revision %d; %s%s. %s"
                         .formatted(
                                 tenant,
                                 arriving ? "is promoted" : "was promoted before",
                                 importer.revision(),
                                 importer.describeService(),
-                                dropped));
+                                dropped,
+                                importer.age().describe()));
     }
 }

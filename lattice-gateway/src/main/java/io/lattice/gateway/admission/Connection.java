@@ -1,6 +1,8 @@
 package io.lattice.gateway.admission;
 
+import com.google.common.collect.Sets;
 import io.grpc.Status;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Holds the client of one connection, and caches its rights until the manifest changes. Thread-safe.
@@ -57,5 +59,25 @@ final class Connection {
             text = "this client must name a tenant that it may use in the metadata lattice-tenant";
         }
         return Status.PERMISSION_DENIED.withDescription("lattice: " + text);
+    }
+
+    /// Returns whether the client may learn about all tenants. One without a certificate counts as unlisted.
+    boolean seesAllTenants(Tenants tenants) {
+        Rights rights =
+                client.kind() == Client.Kind.REFUSED
+                        ? Rights.of(Client.checked(Set.of(), null), rules, tenants)
+                        : rights(tenants);
+        return rights.listedAdministrator()
+                || rights.permitted().size() == tenants.count()
+                || rights.permitted().values().stream()
+                        .anyMatch(tenant -> rules.refusal(client, tenant, tenants) == null);
+    }
+
+    /// Returns whether the client would lose its tenant if the cluster were closed with these administrators.
+    boolean isCutOffBy(Set<String> administrators, Tenants tenants) {
+        Administration closed =
+                new Administration(Sets.union(rules.identities(), administrators), false);
+        return rights(tenants).unnamed() != null
+                && Rights.of(client, closed, tenants).unnamed() == null;
     }
 }

@@ -23,10 +23,13 @@ import io.lattice.gateway.wire.LongMessage;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
@@ -76,6 +79,10 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public static final Attributes.Key<String> CONNECTION_OWNER =
             Attributes.Key.create("lattice-connection-owner");
 
+    /// A connection attribute that tests whether the client may now read what concerns all tenants, such as the metrics.
+    public static final Attributes.Key<BooleanSupplier> SEES_ALL_TENANTS =
+            Attributes.Key.create("lattice-sees-all-tenants");
+
     private static final Attributes.Key<Connection> CONNECTION =
             Attributes.Key.create("lattice-connection");
 
@@ -94,6 +101,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final PlainText plainText;
     private final boolean anonymous;
     private final Administration administration;
+    private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final MaintenanceCalls maintenance = new MaintenanceCalls();
     private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
 
@@ -141,6 +149,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         Attributes.Builder settled =
                 transport.toBuilder()
                         .set(CONNECTION, connection)
+                        .set(SEES_ALL_TENANTS, () -> connection.seesAllTenants(tenants.get()))
                         .set(TENANT_OF, name -> charged(connection, name));
         Tenants now = tenants.get();
         if (now.count() > 1 && transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
@@ -150,7 +159,24 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         if (own != null) {
             settled.set(OWN_TENANT, own.name());
         }
+        connections.add(connection);
         return settled.build();
+    }
+
+    @Override
+    public void transportTerminated(@Nullable Attributes transport) {
+        Connection connection = transport == null ? null : transport.get(CONNECTION);
+        if (connection != null) {
+            connections.remove(connection);
+        }
+    }
+
+    /// Returns the connected clients that would lose their tenant if the cluster were closed with these administrators.
+    public Stream<Client> cutOffBy(Set<String> administrators) {
+        Tenants now = tenants.get();
+        return connections.stream()
+                .filter(connection -> connection.isCutOffBy(administrators, now))
+                .map(Connection::client);
     }
 
     /// Returns the tenant whose share holds a request while it arrives.

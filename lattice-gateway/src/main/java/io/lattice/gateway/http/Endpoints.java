@@ -2,11 +2,13 @@ package io.lattice.gateway.http;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,6 +45,11 @@ record Endpoints(
             HttpReply.text(
                     HttpResponseStatus.UNAUTHORIZED,
                     "lattice: a client certificate is required, and none was presented in the TLS handshake\n");
+    private static final HttpReply FORBIDDEN =
+            HttpReply.text(
+                    HttpResponseStatus.FORBIDDEN,
+                    "lattice: the metrics concern all tenants: found a client that is no administrator; allowed an administrator, or the address in telemetry.metrics_bind\n");
+
     private static final HttpReply FAILED =
             HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
 
@@ -105,7 +112,7 @@ record Endpoints(
                     && !seesPages.test(exchange.stream().attributes())) {
                 exchange.reply(UNCERTIFIED);
             } else if (metrics != null && exchange.path().equals("/metrics")) {
-                metrics.serve(exchange);
+                serveMetrics(metrics, exchange);
             } else if ((gateway == null || !gateway.serve(exchange))
                     && !health.serve(exchange.method(), exchange.target(), exchange::reply)) {
                 exchange.reply(UNKNOWN);
@@ -113,6 +120,17 @@ record Endpoints(
         } catch (RuntimeException e) {
             LOG.error("{} {} failed unexpectedly", exchange.method(), exchange.path(), e);
             exchange.reply(FAILED);
+        }
+    }
+
+    private static void serveMetrics(MetricsPage page, HttpExchange exchange) {
+        // A telemetry socket has no admission.
+        BooleanSupplier admitted =
+                exchange.stream().attributes().get(TenantAdmission.SEES_ALL_TENANTS);
+        if (admitted == null || admitted.getAsBoolean()) {
+            page.serve(exchange);
+        } else {
+            exchange.reply(FORBIDDEN);
         }
     }
 }

@@ -142,6 +142,7 @@ final class MethodTable {
                 .row("DescribeCluster", AUDITED_AS_READ)
                 .row("DescribeAccess", AUDITED_AS_READ)
                 .row("CloseCluster")
+                .row("OpenCluster")
                 .row("AddNode")
                 .row("RemoveNode")
                 .row("CreateGroup")

@@ -63,6 +63,7 @@ class RequiredRoleTest {
                         "lattice.admin.v1.Admin/DescribeCluster",
                         "lattice.admin.v1.Admin/DescribeAccess",
                         "lattice.admin.v1.Admin/CloseCluster",
+                        "lattice.admin.v1.Admin/OpenCluster",
                         "lattice.admin.v1.Admin/AddNode",
                         "lattice.admin.v1.Admin/ListCopies",
                         "lattice.admin.v1.Admin/EraseCopy",

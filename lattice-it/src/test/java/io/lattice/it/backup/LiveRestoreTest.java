@@ -28,6 +28,7 @@ import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -375,5 +376,62 @@ class LiveRestoreTest {
                 .contains("TTL(600s)");
         assertThat(standby.run("backup", "now", "--tenant=default", "--user=root:secret").exit())
                 .isZero();
+    }
+
+    @Test
+    @Tag("faults")
+    void aRepeatedCreationNeverOpensATenantThatAwaitsItsRestore() {
+        BackedUpNode node = start("repeated");
+        node.run("tenant", "create", "shop").orThrow();
+        node.put("shop", "k", "saved");
+        node.awaitSaved("shop");
+        assertThat(node.run("tenant", "create", "shop").orThrow().out()).contains("exists already");
+        assertThat(node.get("shop", "k")).isEqualTo("saved");
+        node.run("tenant", "suspend", "shop").orThrow();
+        node.run("tenant", "erase", "shop", "--data-in=g1", "--yes").orThrow();
+        node.run("tenant", "resume", "shop").orThrow();
+
+        assertThat(node.run("tenant", "create", "shop").err())
+                .contains("a backup that has its data");
+
+        node.run("tenant", "create", "shop", "--empty").orThrow();
+        assertThat(node.get("shop", "k")).isEmpty();
+    }
+
+    @Test
+    @Tag("faults")
+    void aRestoreIntoAStandbyCatchesUpFirst() {
+        BackedUpNode node = start("stale");
+        node.put("acme", "k", "old");
+        node.awaitSaved("acme");
+        run(followIntoCopy(node, folder("stale"), "acme"), "--once").orThrow();
+        node.put("acme", "k", "new");
+        node.awaitSaved("acme");
+
+        node.run("backup", "restore", "--from=" + folder("stale"), "--tenant=acme", "--into=copy")
+                .orThrow();
+
+        assertThat(node.get("copy", "k")).isEqualTo("new");
+    }
+
+    @Test
+    @Tag("faults")
+    void aStandbyIsAsOldAsTheLastReportOfItsOriginal() {
+        BackedUpNode original = start("left");
+        original.put("acme", "k", "v");
+        original.awaitSaved("acme");
+        original.cluster().takeAllDown();
+        long end = Instant.now().getEpochSecond() + 1;
+        BackedUpNode second = start("behind");
+        Await.until("time has passed", LIMIT, () -> Instant.now().getEpochSecond() > end);
+
+        run(followIntoCopy(second, folder("left"), "acme"), "--once").orThrow();
+        second.cluster().takeAllDown();
+        second.cluster().startAll();
+
+        long current = (long) progressSecond(second);
+        assertThat(current).isPositive().isLessThanOrEqualTo(end);
+        assertThat(second.run("tenant", "promote", "copy").orThrow().out())
+                .contains("since " + Moments.format(current));
     }
 }

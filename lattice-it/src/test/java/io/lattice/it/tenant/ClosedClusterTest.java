@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmType;
@@ -14,6 +16,7 @@ import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
 import io.lattice.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import io.lattice.proto.etcdserverpb.ClusterGrpc;
+import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
 import io.lattice.proto.etcdserverpb.MemberListResponse;
@@ -21,6 +24,7 @@ import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.ReadCatalogRequest;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeAll;
@@ -201,5 +205,64 @@ class ClosedClusterTest {
         assertThat(stranger.lattice("du --tenant=kept").err()).contains("may not use");
         assertThat(grown.cluster().logTails())
                 .contains("operator] looks after tenant kept", "tenant kept is suspended");
+    }
+
+    @Test
+    void anOpenedClusterKeepsItsRevocationsAndAClosingNamesWhomItCutsOff() {
+        Certified former = customer("former");
+        operator.lattice("tenant set former --identity=successor").orThrow();
+
+        operator.lattice("cluster open --yes").orThrow();
+        List<String> whileOpen =
+                List.of(
+                        stranger.get(1),
+                        former.get(1),
+                        metricsStatus("stranger"),
+                        metricsStatus(""),
+                        metricsStatus("former"));
+        Command.Result closed =
+                stranger.call(
+                        1,
+                        channel -> {
+                            var _ =
+                                    KVGrpc.newBlockingStub(channel)
+                                            .range(GrownCluster.everything().build());
+                            return operator.lattice("cluster close --admin=operator,client")
+                                    .orThrow();
+                        });
+        operator.lattice("tenant set default --reset=identity").orThrow();
+
+        assertThat(whileOpen).containsExactly("", DENIED, "200", "200", "403");
+        assertThat(closed.err()).containsPattern("cuts off .*stranger").doesNotContain("operator");
+        assertThat(stranger.get(1)).isEqualTo(DENIED);
+    }
+
+    @Test
+    void onlyAnAdministratorReadsTheMetricsOnTheClientPort() {
+        customer("curious");
+
+        assertThat(List.of("operator", "curious", "stranger", ""))
+                .map(ClosedClusterTest::metricsStatus)
+                .containsExactly("200", "403", "403", "403");
+    }
+
+    private static String metricsStatus(String certificate) {
+        TestCertificates tls = grown.cluster().tls();
+        List<String> curl =
+                new ArrayList<>(
+                        List.of(
+                                "curl",
+                                "-so/dev/null",
+                                "-w%{http_code}",
+                                "--noproxy",
+                                "*",
+                                "--cacert",
+                                tls.ca().toString(),
+                                grown.cluster().clientUrl(0) + "/metrics"));
+        if (!certificate.isEmpty()) {
+            Path files = tls.folder().resolve(certificate);
+            curl.addAll(List.of("--cert", files + ".crt", "--key", files + ".key"));
+        }
+        return Command.run(GrownCluster.LIMIT, curl).orThrow().out();
     }
 }

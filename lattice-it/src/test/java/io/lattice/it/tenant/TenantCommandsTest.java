@@ -181,7 +181,7 @@ class TenantCommandsTest {
                 Status.Code.NOT_FOUND,
                 "found the group \"g9\"; allowed g1, g2");
         assertRefused(
-                () -> grown.createTenant("old", ""),
+                () -> grown.createTenant("old", "g2"),
                 Status.Code.ALREADY_EXISTS,
                 "which a tenant has");
         assertRefused(

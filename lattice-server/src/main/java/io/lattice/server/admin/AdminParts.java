@@ -4,9 +4,9 @@ import io.lattice.gateway.groups.GroupClient;
 import io.lattice.server.placement.AccessChanges;
 import io.lattice.server.placement.Balancer;
 import io.lattice.server.placement.ClusterCatalog;
-import io.lattice.server.placement.ErasureRecorder;
 import io.lattice.server.placement.MoveRequests;
 import io.lattice.server.placement.NodeChanges;
+import io.lattice.server.placement.SavedTenants;
 import io.lattice.server.placement.TenantCreation;
 import io.lattice.server.placement.TenantLifecycle;
 import io.lattice.server.placement.TenantListing;
@@ -29,7 +29,7 @@ public record AdminParts(
             GroupClient groups,
             BackupHandlers backups,
             ClusterCatalog catalog,
-            ErasureRecorder erasures,
+            SavedTenants savedTenants,
             String defaultTenant) {
         TenantListing listing = new TenantListing(catalog);
         MoveRequests moves = new MoveRequests(catalog, groups);
@@ -38,11 +38,11 @@ public record AdminParts(
                 groups,
                 backups,
                 listing,
-                new TenantCreation(catalog, groups),
-                new TenantLifecycle(catalog, groups, erasures, defaultTenant),
+                new TenantCreation(catalog, groups, savedTenants),
+                new TenantLifecycle(catalog, groups, savedTenants, defaultTenant),
                 moves,
                 new Balancer(listing, moves, defaultTenant),
-                new AccessChanges(catalog),
+                new AccessChanges(catalog, groups, defaultTenant),
                 new NodeChanges(catalog, groups));
     }
 }

@@ -41,6 +41,7 @@ import io.lattice.proto.admin.ListTenantsRequest;
 import io.lattice.proto.admin.ListTenantsResponse;
 import io.lattice.proto.admin.MoveTenantRequest;
 import io.lattice.proto.admin.NodeStatus;
+import io.lattice.proto.admin.OpenClusterRequest;
 import io.lattice.proto.admin.PlanBalanceRequest;
 import io.lattice.proto.admin.PlanBalanceResponse;
 import io.lattice.proto.admin.RebuildCatalogRequest;
@@ -442,7 +443,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     public void describeAccess(
             DescribeAccessRequest request, StreamObserver<AccessStatus> observer) {
         Admitted caller = Admitted.current();
-        Blocking.serve(observer, () -> parts.access().describe(request.getConfirm(), caller));
+        Blocking.serve(observer, () -> parts.access().describe(request, caller));
     }
 
     @Override
@@ -450,6 +451,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         change(
                 observer,
                 () -> parts.access().close(request.getAdministratorsList(), Admitted.current()));
+    }
+
+    @Override
+    public void openCluster(OpenClusterRequest request, StreamObserver<AccessStatus> observer) {
+        change(observer, () -> parts.access().open(Admitted.current()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.lattice.server.admin;
 
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.rpc.Proposals;
@@ -11,6 +12,7 @@ import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
 import io.lattice.proto.admin.RequestBackupRequest;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
@@ -98,9 +100,18 @@ public final class BackupHandlers {
     private ImportState describeImport(DescribeImportRequest request, Deadline deadline)
             throws InterruptedException {
         HostedTenant tenant = upgraded(request.getTenant());
+        Route route = tenant.tenant().route();
+        // A time in the future would hide the end of the follower.
+        long current = Math.min(request.getCurrentSecond(), Instant.now().getEpochSecond());
+        ImportStep.Builder note = ImportStep.newBuilder().setCurrentSecond(current);
+        // Either command makes this node catch up.
         var _ =
                 Blocking.await(
-                        Proposals.proposeNoOp(tenant.group(), tenant.tenant().route()), deadline);
+                        current > 0 && tenant.group().has(FeatureLevel.STANDBY_AGES)
+                                ? Proposals.propose(
+                                        tenant.group(), route.command().setImportStep(note).build())
+                                : Proposals.proposeNoOp(tenant.group(), route),
+                        deadline);
         if (request.getCaughtUp()) {
             imports.note(request.getTenant());
         }

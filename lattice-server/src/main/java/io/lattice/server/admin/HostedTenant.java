@@ -47,6 +47,7 @@ public record HostedTenant(Tenant tenant, GroupReplica group) {
                     .setUnsavedSecond(unsavedSecond(view, state))
                     .setRestorable(isRestorable(state.backup()))
                     .setChangedSecond(state.markedSecond())
+                    .setCurrentSecond(state.isArriving() ? state.residence().getCurrentSecond() : 0)
                     .build();
         }
     }

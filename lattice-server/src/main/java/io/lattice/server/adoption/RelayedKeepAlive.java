@@ -95,9 +95,6 @@ record RelayedKeepAlive(
                                     memberDeadline())
                             .getTTL());
         } catch (StatusRuntimeException e) {
-            if (SourceMember.is(e, Refusal.USER_NOT_FOUND)) {
-                throw e;
-            }
             LOG.debug("a keepalive tries another member of etcd", e);
             connection.noteFailure();
             return OptionalLong.empty();

@@ -19,12 +19,12 @@ final class BackupStates {
     static BackupState of(HostedTenant tenant, BackupConfig config, ImportProgress imports) {
         Keyspace state = tenant.state();
         if (state.isLoading()) {
+            long current = state.residence().getCurrentSecond();
+            long progress = current > 0 ? current : imports.lastSecond(tenant.tenant().name());
             return new BackupState.Arriving(
                     state.markedSecond(),
                     // An adoption has an alert of its own.
-                    state.isAdopting()
-                            ? Instant.now().getEpochSecond()
-                            : imports.lastSecond(tenant.tenant().name()));
+                    state.isAdopting() ? Instant.now().getEpochSecond() : progress);
         }
         BackupState.Hold hold =
                 new BackupState.Hold(

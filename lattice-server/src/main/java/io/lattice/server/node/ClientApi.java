@@ -137,7 +137,7 @@ final class ClientApi {
                         "the check of the clients' access",
                         NodeContext.ACCESS_POLL_PAUSE,
                         limits::endDenied);
-        node.access().offerViews(exchange);
+        node.access().offerViews(exchange, admission);
         return ClientPort.start(
                 new ClientPort.Listeners(sockets, tls, config.grpc().rules()),
                 ClientPortMapping.limits(config, checks, files, groups.all().size()),

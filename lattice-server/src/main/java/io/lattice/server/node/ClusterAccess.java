@@ -7,6 +7,7 @@ import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Client;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.NodeIdentities;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.gateway.groups.GroupHandlers;
@@ -44,9 +45,10 @@ import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.catalog.StaleCopies;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.AccessEdits;
+import io.lattice.server.placement.ClosingPreview;
 import io.lattice.server.placement.ClusterCatalog;
-import io.lattice.server.placement.ErasureRecorder;
 import io.lattice.server.placement.GroupMoves;
+import io.lattice.server.placement.SavedTenants;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
@@ -99,6 +101,8 @@ final class ClusterAccess implements AutoCloseable {
     /// Null until the node serves clients.
     private volatile @Nullable ViewExchange views;
 
+    private volatile @Nullable TenantAdmission clients;
+
     /// Creates the parts, without opening a connection or starting a thread.
     ///
     /// @throws IOException if a file in the data directory is damaged
@@ -107,7 +111,7 @@ final class ClusterAccess implements AutoCloseable {
             Manifests manifests,
             ClusterLife life,
             @Nullable NodeTls peerTls,
-            ErasureRecorder erasures)
+            SavedTenants savedTenants)
             throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         Path dataDir = config.paths().dataDir();
@@ -151,7 +155,7 @@ final class ClusterAccess implements AutoCloseable {
                         : null;
         this.spareRestores =
                 new SpareRestores(cluster.nodeId(), dataDir, manifests.source(), client);
-        this.parts = createAdminParts(erasures);
+        this.parts = createAdminParts(savedTenants);
         this.revocations = new RememberedRevocations(manifests.source(), tenants, parts.access());
         this.introductions =
                 new NodeIntroductions(
@@ -159,7 +163,7 @@ final class ClusterAccess implements AutoCloseable {
         addHandlers();
     }
 
-    private AdminParts createAdminParts(ErasureRecorder erasures) {
+    private AdminParts createAdminParts(SavedTenants savedTenants) {
         TenantDirectory directory =
                 new TenantDirectory(
                         tenants,
@@ -172,7 +176,7 @@ final class ClusterAccess implements AutoCloseable {
                 BackupHandlers.addTo(
                         service, directory, Objects.toString(config.backup().to(), ""), life),
                 catalog,
-                erasures,
+                savedTenants,
                 config.tenants().defaultTenant());
     }
 
@@ -181,6 +185,9 @@ final class ClusterAccess implements AutoCloseable {
         followed.addTo(service);
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
         service.handle(GroupsGrpc.getRecallMethod(), this::greet);
+        service.handle(
+                GroupsGrpc.getPreviewClosingMethod(),
+                (request, _) -> ClosingPreview.ofNode(clients, request));
         service.handle(GroupsGrpc.getViewMethod(), (request, _) -> view(request));
         service.handle(
                 GroupsGrpc.getGreetMethod(),
@@ -194,7 +201,8 @@ final class ClusterAccess implements AutoCloseable {
     }
 
     /// Lets other nodes describe this one to their clients.
-    void offerViews(ViewExchange offered) {
+    void offerViews(ViewExchange offered, TenantAdmission admission) {
+        clients = admission;
         views = offered;
     }
 

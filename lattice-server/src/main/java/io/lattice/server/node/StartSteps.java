@@ -17,10 +17,10 @@ import io.lattice.raft.RaftHost;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.server.adoption.SourceLinks;
 import io.lattice.server.backup.shipping.BackupShipper;
-import io.lattice.server.backup.shipping.ErasureMarker;
+import io.lattice.server.backup.shipping.TenantFolders;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
-import io.lattice.server.placement.ErasureRecorder;
+import io.lattice.server.placement.SavedTenants;
 import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
@@ -107,9 +107,9 @@ final class StartSteps {
     private ClusterAccess reachCluster(
             Manifests manifests, @Nullable NodeTls peerTls, @Nullable BackupShipper backup)
             throws IOException, InterruptedException {
-        ErasureRecorder erasures = backup == null ? ErasureMarker.NONE : backup.erasures();
+        SavedTenants savedTenants = backup == null ? TenantFolders.NONE : backup.savedTenants();
         ClusterAccess access =
-                rollback.add(new ClusterAccess(config, manifests, life, peerTls, erasures));
+                rollback.add(new ClusterAccess(config, manifests, life, peerTls, savedTenants));
         access.awaitListed();
         return access;
     }

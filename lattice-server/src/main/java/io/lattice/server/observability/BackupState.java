@@ -15,7 +15,8 @@ public sealed interface BackupState {
     /// The tenant is a standby or an unfinished restore, and is not backed up.
     ///
     /// @param changedSecond when its newest change was made at the source, or 0 if that is unknown
-    /// @param progressSecond when this node last saw the import go on, or else when the node started
+    /// @param progressSecond up to when a standby equals its original. If that is unknown, it is when this node last saw
+    ///     the import go on, or else when the node started
     record Arriving(long changedSecond, long progressSecond) implements BackupState {}
 
     /// The node has a `backup.to`.

@@ -6,22 +6,29 @@ import io.lattice.cp.document.Revocations;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Client;
+import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.AccessStatus;
+import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.proto.admin.UpdateTenantRequest;
+import io.lattice.proto.manifest.TenantDocument;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
-/// Closes the cluster, completes revocations, and describes who may use it. The methods block, and throw
+/// Closes and opens the cluster, completes revocations, and describes who may use it. The methods block, and throw
 /// [StatusRuntimeException]. Thread-safe.
 public final class AccessChanges {
     private static final int ADMINISTRATORS_MAX = 100;
 
     private final ClusterCatalog catalog;
+    private final GroupCalls groups;
+    private final String defaultTenant;
 
-    public AccessChanges(ClusterCatalog catalog) {
+    public AccessChanges(ClusterCatalog catalog, GroupCalls groups, String defaultTenant) {
         this.catalog = catalog;
+        this.groups = groups;
+        this.defaultTenant = defaultTenant;
     }
 
     /// Replaces the administrators. Those that are left out are revoked.
@@ -47,7 +54,29 @@ public final class AccessChanges {
                                         .addAllAdministrators(new TreeSet<>(administrators))
                                         .build()));
         Set<String> unconfirmed = new RevocationFence(catalog).enforce(_ -> true);
-        return describe(false, caller).toBuilder().addAllUnconfirmedNodes(unconfirmed).build();
+        return status(caller).addAllUnconfirmedNodes(unconfirmed).build();
+    }
+
+    /// Takes a closing back.
+    public AccessStatus open(Admitted caller) throws InterruptedException {
+        var _ = catalog.store((draft, _) -> open(draft));
+        Set<String> unconfirmed = catalog.announce();
+        return status(caller).addAllUnconfirmedNodes(unconfirmed).build();
+    }
+
+    /// An identity that nothing lists any more is revoked, so the default tenant takes the administrators.
+    private void open(DocumentDraft draft) {
+        Set<String> unlisted = new TreeSet<>(draft.access().getAdministratorsList());
+        draft.tenants()
+                .values()
+                .forEach(tenant ->
+                        tenant.getIdentities().getCertificatesList().forEach(unlisted::remove));
+        if (!unlisted.isEmpty()) {
+            TenantDocument.Builder usual = ClusterCatalog.tenant(draft, defaultTenant).toBuilder();
+            usual.getIdentitiesBuilder().addAllCertificates(unlisted);
+            draft.tenants().put(defaultTenant, usual.build());
+        }
+        draft.setAccess(draft.access().toBuilder().clearAdministrators().build());
     }
 
     /// Makes a stored update hold on every node, if it may have revoked an identity.
@@ -81,13 +110,23 @@ public final class AccessChanges {
     }
 
     /// Describes the access to the node that the caller has called.
-    ///
-    /// @param confirm whether all nodes are made to read the documents
-    public AccessStatus describe(boolean confirm, Admitted caller) throws InterruptedException {
-        AccessStatus.Builder status = AccessStatus.newBuilder();
-        if (confirm) {
-            status.addAllUnconfirmedNodes(catalog.announce());
+    public AccessStatus describe(DescribeAccessRequest request, Admitted caller)
+            throws InterruptedException {
+        Set<String> unconfirmed = request.getConfirm() ? catalog.announce() : Set.of();
+        AccessStatus.Builder status = status(caller).addAllUnconfirmedNodes(unconfirmed);
+        if (request.getPlannedAdministratorsCount() > 0
+                && status.getState() == AccessStatus.State.OPEN) {
+            status.setCutOff(
+                    ClosingPreview.ofCluster(
+                            groups,
+                            catalog.read().manifest().nodes().values(),
+                            request.getPlannedAdministratorsList()));
         }
+        return status.build();
+    }
+
+    private AccessStatus.Builder status(Admitted caller) {
+        AccessStatus.Builder status = AccessStatus.newBuilder();
         AccessRules access = catalog.accessInForce();
         if (caller.client().kind() == Client.Kind.INSECURE) {
             status.setState(AccessStatus.State.INSECURE);
@@ -96,7 +135,6 @@ public final class AccessChanges {
         }
         return status.addAllAdministrators(new TreeSet<>(access.administrators()))
                 .addAllConfiguredAdministrators(new TreeSet<>(caller.rules().identities()))
-                .addAllRevoked(new TreeSet<>(access.revoked()))
-                .build();
+                .addAllRevoked(new TreeSet<>(access.revoked()));
     }
 }

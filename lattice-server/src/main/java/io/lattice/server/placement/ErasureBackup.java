@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 record ErasureBackup(
         ClusterCatalog catalog,
         GroupCalls groups,
-        ErasureRecorder erasures,
+        SavedTenants savedTenants,
         String tenant,
         String group) {
     static final String ALLOWED = "an erasure in a group that has a majority";
@@ -35,7 +35,7 @@ record ErasureBackup(
         KeyspaceState state = saved();
         List<String> warnings = new ArrayList<>(warnings(state));
         try {
-            erasures.record(tenant, state.getBackupTimeline());
+            savedTenants.markErased(tenant, state.getBackupTimeline());
         } catch (IOException e) {
             warnings.add(
                     "the backup does not know of the erasure (%s). It keeps the data of %s, and `lattice backup prune` does not delete it"

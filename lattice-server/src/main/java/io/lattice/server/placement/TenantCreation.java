@@ -18,6 +18,7 @@ import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.store.Residence;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -41,14 +42,16 @@ public final class TenantCreation {
     private final ClusterCatalog catalog;
     private final GroupCalls groups;
     private final TenantListing listing;
+    private final SavedTenants savedTenants;
 
-    public TenantCreation(ClusterCatalog catalog, GroupCalls groups) {
+    public TenantCreation(ClusterCatalog catalog, GroupCalls groups, SavedTenants savedTenants) {
+        this.savedTenants = savedTenants;
         this.catalog = catalog;
         this.groups = groups;
         this.listing = new TenantListing(catalog);
     }
 
-    /// Creates a tenant, or completes its creation.
+    /// Creates a tenant, or completes its creation. A request for what exists already changes nothing.
     public TenantStatus create(CreateTenantRequest given) throws InterruptedException {
         CreateTenantRequest request =
                 given.getRequestId().isEmpty()
@@ -67,6 +70,11 @@ public final class TenantCreation {
                         : known.getId().equals(id(request, known.getSince()))
                                 ? known
                                 : complete(request, known, read);
+        if (document == null) {
+            // An interrupted creation may not have told the nodes.
+            catalog.announce();
+            return listing.show(name).toBuilder().setExisted(true).build();
+        }
         settle(
                 name,
                 document,
@@ -207,7 +215,8 @@ public final class TenantCreation {
     }
 
     /// Prepares the document of a tenant that its group lacks, or that is to serve another copy.
-    private TenantDocument complete(
+    /// Returns null if the tenant is intact, and is the one that the request asks for.
+    private @Nullable TenantDocument complete(
             CreateTenantRequest request, TenantDocument known, CatalogStore.Version read)
             throws InterruptedException {
         String name = request.getName();
@@ -226,12 +235,21 @@ public final class TenantCreation {
             return takeOver(request, known, read, where);
         }
         if (where.isInPlace()) {
-            throw inUse(name);
+            if (known.getIdentities().getCertificatesCount() > 0
+                    && request.getSettings().getIdentities().getCertificatesCount() == 0) {
+                // The caller may be about to give the name to another customer.
+                throw inUse(name);
+            }
+            requireSame(request, known, read);
+            return null;
         }
         if (!where.copies().isEmpty()) {
             throw where.refusal();
         }
         requireSame(request, known, read);
+        if (!request.getEmpty()) {
+            requireNothingSaved(name, known);
+        }
         long highest = where.found().highestEpoch();
         if (known.getSince() > highest) {
             return known;
@@ -243,6 +261,23 @@ public final class TenantCreation {
             next.setId(id(request, next.getSince()));
         }
         return replace(name, known, next.build());
+    }
+
+    /// Checks that no restore is due. A client's first write to the empty tenant would prevent it.
+    private void requireNothingSaved(String name, TenantDocument known) {
+        String backup;
+        try {
+            if (!savedTenants.hasData(name, known.getId())) {
+                return;
+            }
+            backup = "has its data";
+        } catch (IOException e) {
+            backup = "cannot be read (%s)".formatted(e.getMessage());
+        }
+        throw ClusterCatalog.refusal(
+                Status.FAILED_PRECONDITION,
+                "nothing was changed: found the tenant %1$s, which its group lacks, and a backup that %2$s; allowed the restore that `lattice tenant show %1$s` advises, or the option --empty"
+                        .formatted(name, backup));
     }
 
     /// Checks that a request asks for nothing but the tenant that exists.
@@ -390,7 +425,7 @@ public final class TenantCreation {
     private static StatusRuntimeException inUse(String name) {
         return ClusterCatalog.refusal(
                 Status.ALREADY_EXISTS,
-                "found the name %s, which a tenant has; allowed a name that is not in use"
+                "found the name %s, which a tenant has; allowed a name that is not in use, or that tenant's own group and settings"
                         .formatted(ClusterCatalog.quote(name)));
     }
 }

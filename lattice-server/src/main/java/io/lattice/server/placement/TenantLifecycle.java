@@ -35,18 +35,18 @@ public final class TenantLifecycle {
     private final ClusterCatalog catalog;
     private final GroupCalls groups;
     private final TenantListing listing;
-    private final ErasureRecorder erasures;
+    private final SavedTenants savedTenants;
     private final String defaultTenant;
 
     public TenantLifecycle(
             ClusterCatalog catalog,
             GroupCalls groups,
-            ErasureRecorder erasures,
+            SavedTenants savedTenants,
             String defaultTenant) {
         this.catalog = catalog;
         this.groups = groups;
         this.listing = new TenantListing(catalog);
-        this.erasures = erasures;
+        this.savedTenants = savedTenants;
         this.defaultTenant = defaultTenant;
     }
 
@@ -111,7 +111,7 @@ public final class TenantLifecycle {
                         ? claimOwnerless(found)
                         : beginErasing(ClusterCatalog.tenant(read.draft(), name), found);
         ErasureBackup backup =
-                new ErasureBackup(catalog, groups, erasures, name, document.getGroup());
+                new ErasureBackup(catalog, groups, savedTenants, name, document.getGroup());
         EraseTenantResponse.Builder response =
                 EraseTenantResponse.newBuilder().setBackupWarning(backup.end());
         Deadline end = Blocking.deadline(ERASE_TIME);
@@ -234,7 +234,7 @@ public final class TenantLifecycle {
                     requireNoFence(name, residence);
                 }
                 response.setBackupWarning(
-                        new ErasureBackup(catalog, groups, erasures, name, group).saveLast());
+                        new ErasureBackup(catalog, groups, savedTenants, name, group).saveLast());
             }
         }
         if (!Objects.equals(known, catalog.read().draft().tenants().get(name))) {

@@ -130,7 +130,7 @@ record Whereabouts(String group, Route route, NameSurvey found) {
         }
         return problem(
                 "was restored, and serves no clients yet",
-                "It begins to serve a few seconds after all members of group %s have started."
+                "It begins to serve a few seconds after all members of group %s have started, unless upgrade.held_level is below 4."
                         .formatted(group));
     }
 

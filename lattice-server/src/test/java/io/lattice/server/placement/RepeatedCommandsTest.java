@@ -2,7 +2,6 @@ package io.lattice.server.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.proto.admin.AddNodeRequest;
 import io.lattice.proto.admin.CreateGroupRequest;
@@ -70,16 +69,7 @@ class RepeatedCommandsTest {
                     suspended(cluster);
                     cluster.erase();
                 },
-                cluster -> {
-                    try {
-                        cluster.create(inGroup("g2"));
-                    } catch (StatusRuntimeException e) {
-                        // A new run cannot know that the tenant is the work of an earlier one.
-                        if (e.getStatus().getCode() != Status.Code.ALREADY_EXISTS) {
-                            throw e;
-                        }
-                    }
-                },
+                cluster -> cluster.create(inGroup("g2")),
                 cluster -> cluster.assertServed("g2", 0));
     }
 

@@ -27,6 +27,7 @@ import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
+import io.lattice.server.backup.shipping.TenantFolders;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.simulation.LossyNetwork;
 import io.lattice.statemachine.apply.StoreDriver;
@@ -119,7 +120,9 @@ final class SimulatedCluster {
         if (request.getRequestId().isEmpty()) {
             request.setRequestId("run " + ++requests);
         }
-        var _ = new TenantCreation(catalog, groups).create(request.setName(tenant).build());
+        var _ =
+                new TenantCreation(catalog, groups, TenantFolders.NONE)
+                        .create(request.setName(tenant).build());
     }
 
     /// Creates the tenant in g2, with one key.

@@ -77,12 +77,25 @@ final class ImportOperations {
                     case ARRIVE -> arrive(batch, batch.keyspace(keyspace), step.getArrive());
                     case APPEND -> append(batch, batch.keyspace(keyspace), step.getAppend());
                     case OPEN -> open(batch, batch.keyspace(keyspace), step.getOpen());
+                    case CURRENT_SECOND ->
+                            noteCurrent(batch, batch.keyspace(keyspace), step.getCurrentSecond());
                     case STEP_NOT_SET -> Refusal.BAD_IMPORT;
                 };
         Keyspace after = batch.keyspace(keyspace);
         return refusal == null
                 ? new Outcome.Applied(after.residence(), after.revision())
                 : new Outcome.Refused(refusal);
+    }
+
+    private static @Nullable Refusal noteCurrent(EntryBatch batch, Keyspace before, long second) {
+        if (batch.featureLevel() < FeatureLevel.STANDBY_AGES) {
+            return Refusal.BAD_IMPORT;
+        }
+        if (before.isArriving() && before.residence().getCopied()) {
+            batch.setResidence(
+                    before.id(), before.residence().toBuilder().setCurrentSecond(second).build());
+        }
+        return null;
     }
 
     @Nullable Refusal arrive(EntryBatch batch, Keyspace before, ImportStep.Arrive arrive) {
@@ -143,6 +156,7 @@ final class ImportOperations {
                 .clearChangeSub()
                 .clearWhole()
                 .clearCopied()
+                .clearCurrentSecond()
                 .setDiscarding(true);
     }
 

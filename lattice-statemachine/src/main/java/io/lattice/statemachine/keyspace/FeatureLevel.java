@@ -37,6 +37,9 @@ public final class FeatureLevel {
     /// The level from which an adoption bridges a missed compaction, and leaves its tenant closed when it is cancelled.
     public static final int BRIDGED_GAPS = 8;
 
+    /// The level from which a standby stores up to which time it equals its original.
+    public static final int STANDBY_AGES = 8;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this

@@ -7,6 +7,7 @@ import io.lattice.cli.backup.restore.Restore;
 import io.lattice.cli.backup.restore.RestoreClaim;
 import io.lattice.cli.backup.restore.RestoreTarget;
 import io.lattice.cli.backup.restore.ScratchCopy;
+import io.lattice.cli.backup.restore.Standby;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.backup.restore.TenantRestore;
 import io.lattice.cli.client.EtcdClient;
@@ -374,9 +375,25 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 try (Archive archive = open()) {
                     String saved = archive.onlyTenant(tenant);
 
+                    importer.refresh();
+                    boolean newest = target instanceof RestoreTarget.Latest;
+                    boolean catchesUp = newest && importer.isStandby();
+                    if (newest && importer.isArriving() && !catchesUp) {
+                        progress.warn(
+                                "an interrupted copy is finished at its own point, which may no longer be the backup's newest");
+                    }
                     arriving =
                             TenantRestore.ofBackup(
                                     archive, saved, timelineId, target, importer, progress);
+                    if (catchesUp) {
+                        arriving =
+                                new Standby(
+                                                archive,
+                                                importer,
+                                                timelineId != null,
+                                                spec.commandLine().getOut())
+                                        .followOnce();
+                    }
                     highest =
                             bump == 0
                                     ? 0

@@ -79,16 +79,20 @@ final class BackupStatusCommand extends ClusterCommand {
                         "TIMELINE");
         for (TenantBackup tenant : status.getTenantsList()) {
             BackupMark mark = tenant.getMark();
+            long lagsSince =
+                    tenant.getCurrentSecond() > 0
+                            ? tenant.getCurrentSecond()
+                            : tenant.getUnsavedSecond();
             table.add(
                     tenant.getTenant(),
                     tenant.getState().name().toLowerCase(Locale.ROOT).replace('_', ' '),
                     tenant.getRevision(),
                     tenant.getRestorable() ? Long.toString(mark.getRevision()) : "-",
-                    tenant.getUnsavedSecond() == 0
+                    lagsSince == 0
                             ? "-"
                             : Durations.format(
                                     Duration.ofSeconds(
-                                            status.getSecond() - tenant.getUnsavedSecond())),
+                                            Math.max(0, status.getSecond() - lagsSince))),
                     mark.hasBase() ? Moments.format(mark.getBase().getSecond()) : "-",
                     mark.getGaps(),
                     mark.getTimeline().isEmpty() ? "-" : mark.getTimeline());

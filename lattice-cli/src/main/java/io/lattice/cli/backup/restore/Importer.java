@@ -70,14 +70,18 @@ public final class Importer {
 
     /// Fetches the tenant's state, and drops the records that were not sent yet.
     public void refresh() throws IOException, InterruptedException {
-        refresh(false);
+        refresh(StandbyAge.UNKNOWN);
     }
 
-    /// Does the same, and tells the cluster whether the tenant has just had all that its source has.
-    void refresh(boolean caughtUp) throws IOException, InterruptedException {
+    /// Does the same, and tells the cluster how current the tenant has just been found to be.
+    void refresh(StandbyAge age) throws IOException, InterruptedException {
         clearPart();
         DescribeImportRequest request =
-                DescribeImportRequest.newBuilder().setTenant(tenant).setCaughtUp(caughtUp).build();
+                DescribeImportRequest.newBuilder()
+                        .setTenant(tenant)
+                        .setCaughtUp(!age.isStalled())
+                        .setCurrentSecond(age.second())
+                        .build();
         state = cluster.admin(admin -> admin.describeImport(request));
     }
 
@@ -143,6 +147,16 @@ public final class Importer {
     /// Returns the tenant's revision after the last step.
     public long revision() {
         return state.getRevision();
+    }
+
+    /// Returns whether the tenant has a whole copy, and is not opened yet.
+    public boolean isStandby() {
+        return isArriving() && residence().getCopied();
+    }
+
+    /// Returns the age that the cluster has stored.
+    public StandbyAge age() {
+        return new StandbyAge(residence().getCurrentSecond());
     }
 
     public boolean isArriving() {

@@ -375,8 +375,8 @@ public final class Restore {
         return link;
     }
 
-    /// Replays a record of a segment that ends after the point. The users and the compaction at the
-    /// segment's end come too late.
+    /// Replays a record of a segment that ends after the point. The users at the segment's end come
+    /// too late. A compaction below the point's revision may have preceded it, and must not be undone.
     private void replayPart(HistoryRecord record, HistorySink replay) throws IOException {
         switch (record.getKindCase()) {
             case CHANGE -> {
@@ -389,9 +389,15 @@ public final class Restore {
                     replay.accept(record);
                 }
             }
-            case BOUNDARY ->
-                    replay.accept(
-                            HistoryExport.boundary(point.revision(), Revision.NEVER_COMPACTED));
+            case BOUNDARY -> {
+                long compacted = record.getBoundary().getCompactRevision();
+                replay.accept(
+                        HistoryExport.boundary(
+                                point.revision(),
+                                compacted < point.revision()
+                                        ? compacted
+                                        : Revision.NEVER_COMPACTED));
+            }
             case USERS, LEASE, KIND_NOT_SET -> {}
         }
     }

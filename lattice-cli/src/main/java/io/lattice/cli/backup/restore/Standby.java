@@ -7,6 +7,7 @@ import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
+import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.FileFailures;
@@ -34,6 +35,7 @@ public final class Standby {
     private static final Duration GAP_WAIT = Duration.ofSeconds(30);
 
     private static final int POLLS_PER_TIMELINE_CHECK = 30;
+    private static final Duration AGE_PAUSE = Duration.ofSeconds(10);
 
     private final Archive archive;
     private final Importer importer;
@@ -49,8 +51,8 @@ public final class Standby {
     /// The id of the tenant whose data the standby holds, or null before the first poll.
     private @Nullable String tenantId;
 
-    /// Whether the last poll succeeded. The next call tells the cluster, which reports a stalled standby.
-    private boolean caughtUp;
+    /// Whether the last report has found the standby stalled.
+    private boolean stalled;
 
     /// A problem that waiting does not solve.
     private static final class StuckException extends IOException {
@@ -88,6 +90,7 @@ public final class Standby {
     public void follow() throws IOException, InterruptedException {
 
         long healthyNanos = System.nanoTime();
+        long ageDueNanos = healthyNanos;
         String reported = "";
         for (long polls = 0; ; polls++) {
             try {
@@ -97,13 +100,16 @@ public final class Standby {
                 if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
                     requireCurrentTimeline();
                 }
-                caughtUp = true;
+                if (System.nanoTime() - ageDueNanos >= 0) {
+                    reportAge();
+                    ageDueNanos = System.nanoTime() + AGE_PAUSE.toNanos();
+                }
                 healthyNanos = System.nanoTime();
                 reported = "";
             } catch (ReplacedException e) {
                 throw e;
             } catch (IOException e) {
-                caughtUp = false;
+
                 if (e instanceof EtcdException refused && refused.is(Refusal.NOT_ARRIVING)) {
                     // The next poll finds out whether the tenant was promoted or erased.
                     continue;
@@ -129,8 +135,24 @@ public final class Standby {
             return false;
         }
         requireCurrentTimeline();
-        importer.refresh(true);
+        reportAge();
         return true;
+    }
+
+    /// Tells the cluster how current the standby is, and warns when it becomes stalled.
+    private void reportAge() throws IOException, InterruptedException {
+        StandbyAge age =
+                StandbyAge.of(
+                        Objects.requireNonNull(imported),
+                        TimelineCoverage.read(archive.store())
+                                .getOrDefault(timeline.id(), List.of()));
+        importer.refresh(age);
+        if (age.isStalled() && !stalled) {
+            out.printf(
+                    "lattice: warning: tenant %s has all of %s, but nothing newer arrives there. %s%n",
+                    importer.tenant(), archive.location(), age.describe());
+        }
+        stalled = age.isStalled();
     }
 
     /// Checks that no cluster has left the followed timeline or erased its tenant, unless the user
@@ -252,13 +274,13 @@ public final class Standby {
 
     private StuckException stuck(String problem, @Nullable Exception cause) {
         return new StuckException(
-                "%s. The standby %s stays at revision %d, where it can be promoted. To replace it with the newest point of the backup, run this command once with --start-over"
+                "%s. The standby %s stays at revision %d, where it can be promoted. To replace it with the newest point of the backup, run `lattice backup follow` once with --start-over"
                         .formatted(problem, importer.tenant(), importer.revision()),
                 cause);
     }
 
     private boolean isStillArriving() throws IOException, InterruptedException {
-        importer.refresh(caughtUp);
+        importer.refresh();
         if (!timeline.equals(TimelineId.importedBy(importer.residence()))
                 || !importer.residence().getCopied()) {
             throw new ReplacedException(

@@ -570,4 +570,21 @@ class RestoreTest {
         assertThat(problems()).anyMatch(problem -> problem.contains("side by side"));
         assertThat(restored(new RestoreTarget.Revision(2))).isEqualTo("at 0");
     }
+
+    @ParameterizedTest
+    @CsvSource({"2, -1", "3, -1", "4, 3"})
+    void aPointWithinASegmentKeepsAnEarlierCompaction(long revision, long compacted)
+            throws IOException {
+        backup.base();
+        putAt(1);
+        putAt(2);
+        backup.driver.apply(compact(3));
+        putAt(3);
+        putAt(4);
+        backup.segment();
+
+        try (ScratchCopy copy = backup.restore(new RestoreTarget.Revision(revision))) {
+            assertThat(copy.view().compactRevision(KEYSPACE)).isEqualTo(compacted);
+        }
+    }
 }

@@ -7,7 +7,7 @@ import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.config.BackupConfig;
-import io.lattice.server.placement.ErasureRecorder;
+import io.lattice.server.placement.SavedTenants;
 import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.time.Duration;
@@ -73,9 +73,9 @@ public final class BackupShipper implements AutoCloseable {
                         NodeClock.SYSTEM);
     }
 
-    /// Returns what records the erasure of a tenant in this backup.
-    public ErasureRecorder erasures() {
-        return new ErasureMarker(shipping);
+    /// Returns the tenants in this backup.
+    public SavedTenants savedTenants() {
+        return new TenantFolders(shipping);
     }
 
     /// Starts the threads.

@@ -60,7 +60,14 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
                 || !state.residence().getSource().isEmpty()) {
             return null;
         }
-        TenantFolder folder = TenantFolder.list(store, tenant.tenant().name());
+        return savedData(store, tenant.tenant().name(), state.residence().getTenantId(), displaced);
+    }
+
+    /// Returns the newest timeline under a name, or null if it is empty, was erased or has another owner.
+    static @Nullable TimelineId savedData(
+            ObjectStore store, String tenant, String tenantId, Set<String> displaced)
+            throws IOException {
+        TenantFolder folder = TenantFolder.list(store, tenant);
         int erased =
                 folder.erasures().stream()
                         .map(ErasureMark::timeline)
@@ -68,7 +75,7 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
                         .mapToInt(TimelineId::ordinal)
                         .max()
                         .orElse(0);
-        String tenantId = state.residence().getTenantId();
+
         for (TimelineId id : folder.timelines().reversed()) {
             ObjectName last =
                     id.ordinal() <= erased || folder.isOnlyOf(displaced, id)

@@ -2,10 +2,11 @@ package io.lattice.server.backup.shipping;
 
 import io.grpc.Deadline;
 import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
-import io.lattice.server.placement.ErasureRecorder;
+import io.lattice.server.placement.SavedTenants;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,11 +15,11 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
-/// Writes the [ErasureMark] of a tenant on the node that an administrator has called. Thread-safe.
-public final class ErasureMarker implements ErasureRecorder {
+/// Looks into a tenant's folder, or writes its [ErasureMark], on the node that an administrator has called. Thread-safe.
+public final class TenantFolders implements SavedTenants {
 
-    /// The recorder of a node that has no backup.
-    public static final ErasureRecorder NONE =
+    /// The saved tenants of a node that has no backup.
+    public static final SavedTenants NONE =
             (_, timeline) -> {
                 if (!timeline.isEmpty()) {
                     throw new IOException("this node has no backup.to");
@@ -30,22 +31,13 @@ public final class ErasureMarker implements ErasureRecorder {
 
     private final Shipping shipping;
 
-    ErasureMarker(Shipping shipping) {
+    TenantFolders(Shipping shipping) {
         this.shipping = shipping;
     }
 
     @Override
-    public void record(String tenant, String timeline) throws IOException {
-        Deadline deadline = Deadline.after(TIME_MAX.toMillis(), TimeUnit.MILLISECONDS);
-        ObjectStore store =
-                shipping.calls()
-                        .store(() -> {
-                            if (deadline.isExpired()) {
-                                throw new CancellationException(
-                                        "its location has not responded for "
-                                                + Durations.format(TIME_MAX));
-                            }
-                        });
+    public void markErased(String tenant, String timeline) throws IOException {
+        ObjectStore store = timedStore();
         TimelineId id = new TimelineId(tenant, timeline);
         try {
             TenantFolder folder = TenantFolder.list(store, tenant);
@@ -75,5 +67,28 @@ public final class ErasureMarker implements ErasureRecorder {
         }
         String life = shipping.ownership().requireOwned(store, false).owner();
         new ErasureMark(folder.begin(store, life), Instant.now().getEpochSecond()).write(store);
+    }
+
+    @Override
+    public boolean hasData(String tenant, String tenantId) throws IOException {
+        ObjectStore store = timedStore();
+        try {
+            Owners owners = Owners.list(store);
+            return Descent.savedData(store, tenant, tenantId, owners.besides(owners.owner()))
+                    != null;
+        } catch (CancellationException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private ObjectStore timedStore() {
+        Deadline deadline = Deadline.after(TIME_MAX.toMillis(), TimeUnit.MILLISECONDS);
+        return shipping.calls()
+                .store(() -> {
+                    if (deadline.isExpired()) {
+                        throw new CancellationException(
+                                "its location has not responded for " + Durations.format(TIME_MAX));
+                    }
+                });
     }
 }
