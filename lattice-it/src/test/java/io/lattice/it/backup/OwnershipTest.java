@@ -247,4 +247,21 @@ class OwnershipTest {
         original.run("backup", "status").orThrow();
         assertThat(newest(folder).orThrow().out()).contains("default at revision 2");
     }
+
+@Test
+void oneImportedTenantDoesNotReplaceTheSavedCatalog() {
+Path folder = CLUSTERS.directory("urgent-backup");
+BackedUpNode original = start(CLUSTERS, "whole", BackedUpNode.sections(folder, ""));
+original.run("tenant", "create", "other").orThrow();
+original.put("acme", "k", "saved");
+original.run("backup", "now").orThrow();
+original.cluster().takeAllDown();
+BackedUpNode urgent = start(CLUSTERS, "urgent", BackedUpNode.sections(folder, ""));
+
+urgent.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=acme").orThrow();
+
+assertThat(urgent.get("acme", "k")).isEqualTo("saved");
+assertThat(urgent.run("backup", "now").err()).contains("knows less", "_catalog up to revision");
+assertThat(urgent.run("backup", "now", "--take-over").orThrow().err()).contains("_catalog up to revision");
+}
 }

@@ -107,7 +107,7 @@ public final class BackupHandlers {
         // Either command makes this node catch up.
         var _ =
                 Blocking.await(
-                        current > 0 && tenant.group().has(FeatureLevel.STANDBY_AGES)
+                        current > 0 && tenant.group().has(FeatureLevel.KNOWN_AGES)
                                 ? Proposals.propose(
                                         tenant.group(), route.command().setImportStep(note).build())
                                 : Proposals.proposeNoOp(tenant.group(), route),

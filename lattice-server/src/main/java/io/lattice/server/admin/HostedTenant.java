@@ -1,5 +1,6 @@
 package io.lattice.server.admin;
 
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.Proposals;
 import io.lattice.proto.admin.TenantBackup;
@@ -107,4 +108,7 @@ public record HostedTenant(Tenant tenant, GroupReplica group) {
             return future ? mark.getWrittenSecond() : known.getSecond();
         }
     }
+
+    /// Returns whether this is the cluster's own catalog, which is backed up like a tenant.
+    public boolean isCatalog() { return tenant.name().equals(StandaloneManifest.CATALOG); }
 }

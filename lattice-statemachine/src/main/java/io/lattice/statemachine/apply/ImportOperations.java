@@ -88,7 +88,7 @@ final class ImportOperations {
     }
 
     private static @Nullable Refusal noteCurrent(EntryBatch batch, Keyspace before, long second) {
-        if (batch.featureLevel() < FeatureLevel.STANDBY_AGES) {
+        if (batch.featureLevel() < FeatureLevel.KNOWN_AGES) {
             return Refusal.BAD_IMPORT;
         }
         if (before.isArriving() && before.residence().getCopied()) {

@@ -1,5 +1,6 @@
 package io.lattice.statemachine.backup;
 
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.StoreMetadata;
@@ -195,12 +196,13 @@ public final class RestoredState {
                 buffer.delete(Family.META, KeyCodec.agreedMembers());
             }
             // The new cluster may use revisions again, so its backups need timelines of their own.
-            for (Keyspace keyspace : StoreMetadata.load(store).keyspaces().all()) {
+            StoreMetadata stored = StoreMetadata.load(store);
+for (Keyspace keyspace : stored.keyspaces().all()) {
                 if (!keyspace.backup().equals(BackupMark.getDefaultInstance())) {
                     buffer.put(
                             Family.META,
                             KeyCodec.backupMark(keyspace.id()),
-                            descendantOf(keyspace.backup()).toByteArray());
+                            descendantOf(keyspace, stored.featureLevel()).toByteArray());
                 }
             }
             store.write(buffer);
@@ -208,13 +210,19 @@ public final class RestoredState {
         }
     }
 
-    /// Returns a mark without a timeline that remembers from which backup the data descends.
-    private static BackupMark descendantOf(BackupMark mark) {
+    /// Returns a mark without a timeline that remembers from which backup the data descends, and how much of it the
+    /// keyspace has.
+    public static BackupMark descendantOf(Keyspace keyspace, int featureLevel) {
+BackupMark mark = keyspace.backup();
         BackupMark.Builder next = BackupMark.newBuilder().addAllSetbacks(mark.getSetbacksList());
         if (!mark.getTimeline().isEmpty()) {
             next.getSourceBuilder()
                     .setTimeline(mark.getTimeline())
                     .setKeyId(mark.getBase().getKeyId());
+if (featureLevel >= FeatureLevel.KNOWN_AGES) {
+boolean unmarked = keyspace.hasUnsavedChanges() || mark.getAttempts().getCount() > 0;
+next.getSourceBuilder().setForcedRevision(keyspace.revision()).setSequence(mark.getSequence() + (unmarked ? 1 : 0));
+}
         } else if (mark.hasSource()) {
             next.setSource(mark.getSource());
         }

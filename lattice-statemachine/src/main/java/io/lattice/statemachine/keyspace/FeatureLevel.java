@@ -37,8 +37,8 @@ public final class FeatureLevel {
     /// The level from which an adoption bridges a missed compaction, and leaves its tenant closed when it is cancelled.
     public static final int BRIDGED_GAPS = 8;
 
-    /// The level from which a standby stores up to which time it equals its original.
-    public static final int STANDBY_AGES = 8;
+    /// The level from which a standby stores up to which time it equals its original, and a force how much it knew.
+    public static final int KNOWN_AGES = 8;
 
     private FeatureLevel() {}
 

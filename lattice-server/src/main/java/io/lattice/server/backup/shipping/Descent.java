@@ -1,5 +1,9 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.cp.manifest.StandaloneManifest;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.stream.Stream;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
@@ -48,50 +52,27 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
         return tenants.stream().anyMatch(tenant -> tenant.state().backup().getSource().getCopy());
     }
 
-    /// Returns the timeline with a tenant's data that its first own timeline would hide, or null. There is
-    /// none if the tenant was restored or imported, or if that data was erased or has another owner.
-    ///
-    /// @param displaced the lives whose timelines a restore disregards
-    static @Nullable TimelineId hiddenBy(
-            HostedTenant tenant, ObjectStore store, Set<String> displaced) throws IOException {
-        Keyspace state = tenant.state();
-        if (!state.backup().getTimeline().isEmpty()
-                || state.backup().hasSource()
-                || !state.residence().getSource().isEmpty()) {
-            return null;
-        }
-        return savedData(store, tenant.tenant().name(), state.residence().getTenantId(), displaced);
-    }
+    /// Returns some of the saved data that a forced cluster, or one that has only imported tenants, would hide.
+    List<SavedData> lacking(Set<String> displaced) throws IOException {
+if (tenants.stream().anyMatch(tenant -> SavedData.isChosen(tenant.state().backup()))) { return List.of(); }
+List<SavedData> lacking = new ArrayList<>();
+Task.map(recent(tenants.stream().filter(tenant -> !tenant.isCatalog())), tenant -> Optional.ofNullable(SavedData.hiddenBy(tenant, store, displaced))).forEach(hidden -> hidden.ifPresent(lacking::add));
+SavedData catalog = lackingCatalog(displaced);
+if (catalog != null) { lacking.addFirst(catalog); }
+return lacking;
+}
 
-    /// Returns the newest timeline under a name, or null if it is empty, was erased or has another owner.
-    static @Nullable TimelineId savedData(
-            ObjectStore store, String tenant, String tenantId, Set<String> displaced)
-            throws IOException {
-        TenantFolder folder = TenantFolder.list(store, tenant);
-        int erased =
-                folder.erasures().stream()
-                        .map(ErasureMark::timeline)
-                        .filter(id -> !folder.isOnlyOf(displaced, id))
-                        .mapToInt(TimelineId::ordinal)
-                        .max()
-                        .orElse(0);
+    /// A node outside the first group cannot vouch for the catalog, and leaves the succession to that group.
+    private @Nullable SavedData lackingCatalog(Set<String> displaced) throws IOException {
+for (HostedTenant tenant : tenants) {
+if (tenant.isCatalog()) { return SavedData.hiddenBy(tenant, store, displaced); }
+}
+SavedData saved = SavedData.find(store, StandaloneManifest.CATALOG, "", displaced);
+if (saved != null && tenants.stream().noneMatch(tenant -> tenant.tenant().group().equals(StandaloneManifest.GROUP))) { throw NotOwnerException.undecided(); }
+return saved;
+}
 
-        for (TimelineId id : folder.timelines().reversed()) {
-            ObjectName last =
-                    id.ordinal() <= erased || folder.isOnlyOf(displaced, id)
-                            ? null
-                            : Timeline.last(store, id, OptionalLong.empty());
-            if (last != null) {
-                boolean hidden =
-                        last.revision() > Revision.EMPTY
-                                && (tenantId.isEmpty()
-                                        || tenantId.equals(
-                                                Provenance.of(store, id, last).tenantId()));
-                return hidden ? id : null;
-            }
-        }
-        return null;
-    }
+
 
     /// Returns whether the backup has grown since the restore. This also reveals an original that is
     /// stopped now.
@@ -140,8 +121,11 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
     }
 
     private List<HostedTenant> sample(Function<HostedTenant, TimelineId> timeline) {
-        return tenants.stream()
-                .filter(tenant -> !timeline.apply(tenant).id().isEmpty())
+        return recent(tenants.stream().filter(tenant -> !timeline.apply(tenant).id().isEmpty()));
+}
+
+private static List<HostedTenant> recent(Stream<HostedTenant> candidates) {
+return candidates
                 .map(tenant -> Map.entry(tenant, -tenant.state().markedSecond()))
                 .sorted(Map.Entry.comparingByValue())
                 .limit(SAMPLE_MAX)

@@ -135,7 +135,7 @@ final class LastSegments {
                 && state.isResident()
                 && !state.isLoading()
                 && !state.isUnused()
-                && (Schedule.hasChanged(state) || !HostedTenant.isRestorable(state.backup()));
+                && (state.hasUnsavedChanges() || !HostedTenant.isRestorable(state.backup()));
     }
 
     private void write(HostedTenant tenant) {
@@ -149,7 +149,7 @@ final class LastSegments {
             requireCurrent(store, view.timeline());
             Timeline later =
                     Timeline.listFrom(store, view.timeline(), state.backup().getSequence() + 1);
-            if (Schedule.hasChanged(state) && !Upkeep.isAhead(later, view)) {
+            if (state.hasUnsavedChanges() && !Upkeep.isAhead(later, view)) {
                 var _ =
                         view.writeSegment(
                                 store,

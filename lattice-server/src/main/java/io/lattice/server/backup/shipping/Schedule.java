@@ -21,18 +21,9 @@ record Schedule(Duration interval, Duration retention) {
     private static final Duration POLL_PAUSE_MAX = Duration.ofSeconds(5);
     private static final Duration UPKEEP_PAUSE_MAX = Duration.ofMinutes(10);
 
-    /// Returns whether the keyspace has changed since its newest segment.
-    static boolean hasChanged(Keyspace state) {
-        BackupMark mark = state.backup();
-        return state.revision() != mark.getRevision()
-                || state.compactRevision() != mark.getCompactRevision()
-                || haveUsersChanged(state);
-    }
 
-    static boolean haveUsersChanged(Keyspace state) {
-        return state.auth().revision() != state.backup().getAuthRevision()
-                || state.auth().enabled() != state.backup().getAuthEnabled();
-    }
+
+
 
     /// Returns whether the next segment should come with a base.
     boolean isBaseDue(BackupMark mark, long nowSecond) {

@@ -74,7 +74,7 @@ public final class TenantFolders implements SavedTenants {
         ObjectStore store = timedStore();
         try {
             Owners owners = Owners.list(store);
-            return Descent.savedData(store, tenant, tenantId, owners.besides(owners.owner()))
+            return SavedData.find(store, tenant, tenantId, owners.besides(owners.owner()))
                     != null;
         } catch (CancellationException e) {
             throw new IOException(e.getMessage(), e);

@@ -69,11 +69,11 @@ final class TenantShipper {
     private static final class UnrelatedException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        UnrelatedException(HostedTenant tenant, TimelineId hidden) {
+        UnrelatedException(HostedTenant tenant, SavedData hidden) {
             super(
-                    "its data does not descend from its backup in timeline %3$s. While the tenant is empty, `lattice backup restore --tenant %1$s --into %1$s` with --from gets that back. After a write, restore group %2$s as in docs/backup.md. To keep the present data, run `lattice backup now --tenant %1$s --take-over`"
+                    "its data does not descend from its backup, which has %3$s. While the tenant is empty, `lattice backup restore --tenant %1$s --into %1$s` with --from gets that back. After a write, restore group %2$s as in docs/backup.md. To keep the present data, run `lattice backup now --tenant %1$s --take-over`"
                             .formatted(
-                                    tenant.tenant().name(), tenant.tenant().group(), hidden.id()));
+                                    tenant.tenant().name(), tenant.tenant().group(), hidden.describe()));
         }
     }
 
@@ -135,12 +135,13 @@ final class TenantShipper {
         return isRequested(mark) && mark.getRequests() > attemptedRequests;
     }
 
+    /// The catalog is saved without waiting, because it says whose the other tenants' data is.
     private boolean isSegmentDue(HostedTenant tenant) {
         Keyspace state = tenant.state();
         return isRequested(state.backup())
                 || !state.backup().getSegmentFailure().isEmpty()
-                || (Schedule.hasChanged(state)
-                        && (isCatalog(tenant) || clock.nanoTime() - segmentNanos >= 0));
+                || (state.hasUnsavedChanges()
+                        && (tenant.isCatalog() || clock.nanoTime() - segmentNanos >= 0));
     }
 
     private boolean isBaseDue(Keyspace state) {
@@ -239,15 +240,13 @@ final class TenantShipper {
                 || Catalog.timelineIds(shipping.store(), tenant.tenant().name()).isEmpty();
     }
 
-    /// Checks that a new timeline would hide no data of the tenant. A rebuilt catalog is exempt, because
-    /// an administrator has chosen it.
+    /// Checks that a new timeline would hide no data of the tenant. A rebuilt catalog and an import are
+    /// exempt in the location's owner, because an administrator has chosen them.
     ///
     /// @return true if it would, and an administrator has asked for that
     private boolean requireDescent(HostedTenant tenant, BackupMark mark) throws IOException {
-        TimelineId hidden =
-                isCatalog(tenant)
-                        ? null
-                        : Descent.hiddenBy(
+        boolean imported = !mark.hasSource() && !tenant.state().residence().getSource().isEmpty();
+SavedData hidden = tenant.isCatalog() || imported ? null : SavedData.hiddenBy(
                                 tenant,
                                 shipping.store(),
                                 shipping.ownership().owners().besides(life));
@@ -317,10 +316,7 @@ final class TenantShipper {
         }
     }
 
-    /// The catalog is saved without waiting, because it says whose the other tenants' data is.
-    private static boolean isCatalog(HostedTenant tenant) {
-        return tenant.tenant().name().equals(StandaloneManifest.CATALOG);
-    }
+
 
     /// Returns whether new objects get another key than the newest base has. A new base then lets
     /// the old key age out with the retention.

@@ -76,7 +76,7 @@ record TenantView(HostedTenant tenant, StateStore store, ReadView view) implemen
                                         sink.accept(record);
                                     });
                     export.changes(name.first());
-                    export.end(state.auth() != AuthState.EMPTY && Schedule.haveUsersChanged(state));
+                    export.end(state.auth() != AuthState.EMPTY && state.hasUnsavedUsers());
                 });
     }
 

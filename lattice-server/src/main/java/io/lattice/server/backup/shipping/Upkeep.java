@@ -1,5 +1,6 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.ObjectName;
@@ -245,7 +246,10 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             return "the cluster that this one has succeeded (life %s) has come back, so a restore cannot choose. Run `lattice backup now --take-over` on the one to keep"
                     .formatted(contenders.getLast());
         }
-        Set<String> displaced = ownership.owners().besides(ownership.life());
+        if (isMarkedAsErased(folder, own)) {
+return "the backup says that this tenant was erased, so a restore leaves it out. If the disks were put back to keep it, run `lattice backup now --take-over`";
+}
+Set<String> displaced = ownership.owners().besides(ownership.life());
         for (TimelineId other : folder.timelines()) {
             if (ownership.isDisputed(folder, other)) {
                 return conflictWith(other.id());
@@ -261,4 +265,15 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
         }
         return "";
     }
+
+    /// An erasure writes its mark while the tenant is suspended, so an active tenant has come back from before it.
+    private boolean isMarkedAsErased(TenantFolder folder, TimelineId own) throws IOException {
+for (ErasureMark erasure : folder.erasures()) {
+if (erasure.timeline().equals(own) && tenant.tenant().service().active()) {
+Timeline end = Timeline.listFrom(store, own, tenant.state().backup().getSequence());
+return !end.objects().isEmpty() && erasure.ends(end);
+}
+}
+return false;
+}
 }

@@ -1,5 +1,7 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
@@ -76,6 +78,15 @@ final class ShippingCluster {
         return new ShippingCluster(site, site.group.copyOf(tenant.tenant().keyspace()), life);
     }
 
+    /// Returns a stopped cluster with a new life, which was forced from this one's present disks.
+    ShippingCluster force() throws InterruptedException {
+int keyspace = site.group.copyOf(tenant.tenant().keyspace());
+ShippingCluster forced = new ShippingCluster(site, keyspace, "%016x".formatted(keyspace));
+BackupMark rewound = RestoredState.descendantOf(tenant.state(), FeatureLevel.own());
+Marks.change(forced.tenant, _ -> rewound.toBuilder());
+return forced;
+}
+
     /// Starts the cluster, or restarts it.
     void start() {
         kill();
@@ -147,7 +158,7 @@ final class ShippingCluster {
     }
 
     boolean isSaved() {
-        return HostedTenant.isRestorable(mark()) && !Schedule.hasChanged(tenant.state());
+        return HostedTenant.isRestorable(mark()) && !tenant.state().hasUnsavedChanges();
     }
 
     @Override
