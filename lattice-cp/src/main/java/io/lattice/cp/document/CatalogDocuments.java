@@ -75,4 +75,17 @@ public final class CatalogDocuments {
     public Manifest manifest(TenantDefaults defaults, Map<String, Manifest.Group> implied) {
         return ManifestBuilder.build(documents, defaults, implied, ManifestDocuments.digest(texts));
     }
+
+    /// Returns the writes that turn these documents into an edited draft.
+    ///
+    /// @throws IOException if the draft is invalid
+    public ManifestDifference changeTo(DocumentDraft edited) throws IOException {
+        return switch (edited.check()) {
+            case ManifestDocuments.Outcome.Good(ManifestDocuments valid) ->
+                    valid.draft().since(draft());
+            case ManifestDocuments.Outcome.Refused(List<Problem> problems) ->
+                    throw new IOException(
+                            "the restored catalog would be invalid: " + problems.getFirst());
+        };
+    }
 }

@@ -1,7 +1,5 @@
 package io.lattice.it.backup;
 
-import io.lattice.server.backup.format.ErasureMark;
-import io.lattice.server.backup.format.TimelineId;
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
 import static io.lattice.it.backup.BackedUpNode.restoreTo;
@@ -13,6 +11,8 @@ import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -144,17 +144,24 @@ class OldDisksTest {
                                 tenant -> node.awaitSaved(tenant).getMark().getTimeline()));
     }
 
-@Test
-void aTenantFromBeforeItsErasureIsReportedAndATakeOverKeepsIt() throws IOException {
-Path folder = CLUSTERS.directory("erased-backup");
-BackedUpNode node = BackedUpNode.start(CLUSTERS, "erased", BackedUpNode.sections(folder, ""));
-node.put("acme", "k", "alive");
-TimelineId timeline = new TimelineId("acme", node.awaitSaved("acme").getMark().getTimeline());
-Files.createFile(folder.resolve(new ErasureMark(timeline, Instant.now().getEpochSecond()).path()));
+    @Test
+    void aTenantFromBeforeItsErasureIsReportedAndATakeOverKeepsIt() throws IOException {
+        Path folder = CLUSTERS.directory("erased-backup");
+        BackedUpNode node =
+                BackedUpNode.start(CLUSTERS, "erased", BackedUpNode.sections(folder, ""));
+        node.put("acme", "k", "alive");
+        TimelineId timeline =
+                new TimelineId("acme", node.awaitSaved("acme").getMark().getTimeline());
+        Files.createFile(
+                folder.resolve(new ErasureMark(timeline, Instant.now().getEpochSecond()).path()));
 
-node.await("acme", "the mark is reported", found -> found.getMark().getConflict().contains("was erased"));
-node.run("backup", "now", "--take-over").orThrow();
+        node.await(
+                "acme",
+                "the mark is reported",
+                found -> found.getMark().getConflict().contains("was erased"));
+        node.run("backup", "now", "--take-over").orThrow();
 
-assertThat(restoreTo(CLUSTERS.directory("kept"), folder).orThrow().out()).contains("restored tenant acme at revision 2");
-}
+        assertThat(restoreTo(CLUSTERS.directory("kept"), folder).orThrow().out())
+                .contains("restored tenant acme at revision 2");
+    }
 }

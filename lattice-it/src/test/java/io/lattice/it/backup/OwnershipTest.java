@@ -248,20 +248,22 @@ class OwnershipTest {
         assertThat(newest(folder).orThrow().out()).contains("default at revision 2");
     }
 
-@Test
-void oneImportedTenantDoesNotReplaceTheSavedCatalog() {
-Path folder = CLUSTERS.directory("urgent-backup");
-BackedUpNode original = start(CLUSTERS, "whole", BackedUpNode.sections(folder, ""));
-original.run("tenant", "create", "other").orThrow();
-original.put("acme", "k", "saved");
-original.run("backup", "now").orThrow();
-original.cluster().takeAllDown();
-BackedUpNode urgent = start(CLUSTERS, "urgent", BackedUpNode.sections(folder, ""));
+    @Test
+    void oneImportedTenantDoesNotReplaceTheSavedCatalog() {
+        Path folder = CLUSTERS.directory("urgent-backup");
+        BackedUpNode original = start(CLUSTERS, "whole", BackedUpNode.sections(folder, ""));
+        original.run("tenant", "create", "other").orThrow();
+        original.put("acme", "k", "saved");
+        original.run("backup", "now").orThrow();
+        original.cluster().takeAllDown();
+        BackedUpNode urgent = start(CLUSTERS, "urgent", BackedUpNode.sections(folder, ""));
 
-urgent.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=acme").orThrow();
+        urgent.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=acme").orThrow();
 
-assertThat(urgent.get("acme", "k")).isEqualTo("saved");
-assertThat(urgent.run("backup", "now").err()).contains("knows less", "_catalog up to revision");
-assertThat(urgent.run("backup", "now", "--take-over").orThrow().err()).contains("_catalog up to revision");
-}
+        assertThat(urgent.get("acme", "k")).isEqualTo("saved");
+        assertThat(urgent.run("backup", "now").err())
+                .contains("knows less", "_catalog up to revision");
+        assertThat(urgent.run("backup", "now", "--take-over").orThrow().err())
+                .contains("_catalog up to revision");
+    }
 }

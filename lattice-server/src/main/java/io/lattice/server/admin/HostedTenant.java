@@ -110,5 +110,7 @@ public record HostedTenant(Tenant tenant, GroupReplica group) {
     }
 
     /// Returns whether this is the cluster's own catalog, which is backed up like a tenant.
-    public boolean isCatalog() { return tenant.name().equals(StandaloneManifest.CATALOG); }
+    public boolean isCatalog() {
+        return tenant.name().equals(StandaloneManifest.CATALOG);
+    }
 }

@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import com.google.common.collect.Maps;
 import io.lattice.proto.peer.CatalogCopy;
 import io.lattice.proto.peer.CatalogHistory;
 import io.lattice.raft.ClusterLife;
@@ -15,6 +16,9 @@ import java.util.TreeMap;
 final class CatalogHistories {
     /// Counts the edits of restores, whose clusters have no life yet.
     static final String RESTORE = "restore";
+
+    /// Precedes the id of a life in the count of the edit that has stored its [SavedAccess].
+    static final String SAVED_ACCESS = "access-";
 
     private CatalogHistories() {}
 
@@ -48,13 +52,18 @@ final class CatalogHistories {
         return CatalogHistory.newBuilder().putAllChanges(changes).build();
     }
 
-    /// Returns whether one catalog is a later state of another, apart from a restore's own edits. That is
+    /// Returns whether one catalog is a later state of another, apart from a restore's or a backup's edits. That is
     /// false if both have changes that the other lacks, or if a restore has merged the other's groups.
     static boolean supersedes(CatalogCopy later, CatalogCopy earlier) {
-        CatalogHistory made = of(earlier).toBuilder().removeChanges(RESTORE).build();
-        return made.getChangesCount() == 0
-                ? earlier.getDocumentsCount() == 0
-                : union(of(later), made).equals(of(later));
+        Map<String, Long> all = of(earlier).getChangesMap();
+        Map<String, Long> made =
+                Maps.filterKeys(all, key -> !key.equals(RESTORE) && !key.startsWith(SAVED_ACCESS));
+        if (made.isEmpty()) {
+            return earlier.getDocumentsCount() == 0
+                    || (!all.isEmpty() && !all.containsKey(RESTORE));
+        }
+        return union(of(later), CatalogHistory.newBuilder().putAllChanges(made).build())
+                .equals(of(later));
     }
 
     /// Returns whether a catalog may replace a copy without losing any of its changes.
@@ -68,6 +77,17 @@ final class CatalogHistories {
                 && next.getRevision() > held.getRevision()) {
             return true;
         }
-        return count(next) > count(held) && union(of(next), of(held)).equals(of(next));
+        return count(next) > count(held) && contains(next, held);
+    }
+
+    /// Returns whether one catalog has all changes of another.
+    static boolean contains(CatalogCopy one, CatalogCopy other) {
+        return union(of(one), of(other)).equals(of(one));
+    }
+
+    /// Returns how often a life has changed a catalog.
+    static long changesOf(String life, CatalogCopy copy) {
+        return of(copy).getChangesOrDefault(life, 0)
+                + of(copy).getChangesOrDefault(SAVED_ACCESS + life, 0);
     }
 }

@@ -145,7 +145,20 @@ final class CatalogKeyspace {
     /// Stores a change that follows a history.
     WriteCatalogReply write(WriteCatalogRequest request, CatalogHistory history, Deadline deadline)
             throws InterruptedException {
-        GroupHandle group = service.member(StandaloneManifest.GROUP);
+        return store(
+                service.member(StandaloneManifest.GROUP),
+                request,
+                CatalogHistories.changedBy(life.current().getId(), history),
+                deadline);
+    }
+
+    /// Stores a change together with the history that includes it.
+    static WriteCatalogReply store(
+            GroupHandle group,
+            WriteCatalogRequest request,
+            CatalogHistory history,
+            Deadline deadline)
+            throws InterruptedException {
         GroupHandlers.requireUpgraded(StandaloneManifest.GROUP, group.featureLevel());
         if (request.getSerializedSize() > CHANGE_BYTES_MAX) {
             throw Status.INVALID_ARGUMENT
@@ -163,8 +176,7 @@ final class CatalogKeyspace {
         txn.addSuccessBuilder()
                 .getRequestPutBuilder()
                 .setKey(CHANGED)
-                .setValue(
-                        CatalogHistories.changedBy(life.current().getId(), history).toByteString());
+                .setValue(history.toByteString());
         request.getPutMap()
                 .forEach((key, value) ->
                         txn.addSuccessBuilder()

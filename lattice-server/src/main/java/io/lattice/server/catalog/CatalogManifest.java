@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +45,7 @@ public final class CatalogManifest implements ManifestSource {
     private final boolean founder;
 
     private volatile Held held;
+    private volatile @Nullable SavedAccess savedAccess;
     private volatile Consumer<Manifest> follower = _ -> {};
 
     /// Whether the file is kept up to date. Guarded by this.
@@ -107,14 +109,18 @@ public final class CatalogManifest implements ManifestSource {
 
     private Manifest manifest(
             CatalogCopy copy, CatalogDocuments documents, Map<String, Manifest.Group> implied) {
-        if (rivals.isEmpty() && copy.getDocumentsCount() == 0) {
+        boolean unrestricted = rivals.isEmpty() && !isBound(copy);
+        if (unrestricted && copy.getDocumentsCount() == 0) {
             return new Manifest(configured, implied);
         }
-        if (rivals.isEmpty() && !documents.isEmpty()) {
+        if (unrestricted && !documents.isEmpty()) {
             return documents.manifest(defaults, implied);
         }
-        DocumentDraft draft = draft(documents);
+        DocumentDraft draft = boundDraft(copy, documents);
         rivals.restrict(copy, draft, defaultTenant);
+        if (!rivals.isEmpty()) {
+            revokeSavedAfter(rivals.all().getFirst().copy(), draft);
+        }
         return draft.manifest(defaults, implied);
     }
 
@@ -173,6 +179,35 @@ public final class CatalogManifest implements ManifestSource {
                     draft.tenants().put(name, TenantDocuments.of(tenant, defaults)));
         }
         return draft;
+    }
+
+    /// Returns those documents without the access that the backup refuses.
+    DocumentDraft boundDraft(CatalogCopy copy, CatalogDocuments documents) {
+        DocumentDraft draft = draft(documents);
+        SavedAccess saved = savedAccess;
+        if (saved != null && saved.binds(copy)) {
+            saved.restrict(copy, draft, draft(saved.documents()), defaultTenant);
+        }
+        return draft;
+    }
+
+    /// Applies the backup's revocations to the draft of a node's copy, which may be older than the backup too.
+    void revokeSavedAfter(CatalogCopy copy, DocumentDraft draft) {
+        SavedAccess access = savedAccess;
+        if (access != null && !CatalogHistories.contains(copy, access.saved())) {
+            LaterAccess.revoke(draft, draft(access.documents()));
+        }
+    }
+
+    private boolean isBound(CatalogCopy copy) {
+        SavedAccess saved = savedAccess;
+        return saved != null && saved.binds(copy);
+    }
+
+    /// Applies the access of the backup's catalog from now on.
+    synchronized void bind(SavedAccess saved) {
+        savedAccess = saved;
+        publishAgain();
     }
 
     /// Registers the callback that receives every later manifest.

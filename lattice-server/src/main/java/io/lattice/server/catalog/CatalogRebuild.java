@@ -73,6 +73,7 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
                 }
             }
         }
+        manifest.revokeSavedAfter(chosen, draft);
         return switch (draft.check()) {
             case ManifestDocuments.Outcome.Good(ManifestDocuments valid) -> valid;
             case ManifestDocuments.Outcome.Refused(List<Problem> problems) ->

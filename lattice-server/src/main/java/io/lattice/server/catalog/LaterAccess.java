@@ -4,6 +4,7 @@ import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
 import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.TenantDocument;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,17 @@ final class LaterAccess {
         draft.tenants().replaceAll((name, own) -> restricted(own, later.tenants().get(name)));
         if (later.access().getAdministratorsCount() > 0) {
             draft.setAccess(later.access());
+        } else {
+            // The cluster may have been opened again after its administrators were replaced.
+            List<String> kept =
+                    without(
+                            draft.access().getAdministratorsList(),
+                            Set.copyOf(later.access().getRevokedList()));
+            draft.setAccess(
+                    draft.access().toBuilder()
+                            .clearAdministrators()
+                            .addAllAdministrators(kept)
+                            .build());
         }
         Revocations.record(before, draft);
         Revocations.record(later, draft);
@@ -52,6 +64,23 @@ final class LaterAccess {
                         .addAllRevoked(other.access().getRevokedList())
                         .build());
         restrict(draft, later);
+    }
+
+    /// Suspends the tenants that the later documents have suspended, and returns their names.
+    static List<String> keepSuspensions(DocumentDraft draft, DocumentDraft later) {
+        List<String> suspended = new ArrayList<>();
+        later.tenants()
+                .forEach((name, tenant) -> {
+                    TenantDocument own = draft.tenants().get(name);
+                    if (own != null
+                            && own.getId().equals(tenant.getId())
+                            && isActive(own)
+                            && !isActive(tenant)) {
+                        draft.tenants().put(name, own.toBuilder().setActive(false).build());
+                        suspended.add(name);
+                    }
+                });
+        return suspended;
     }
 
     private static List<String> without(List<String> identities, Set<String> revoked) {

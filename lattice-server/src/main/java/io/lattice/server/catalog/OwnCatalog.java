@@ -367,7 +367,7 @@ public final class OwnCatalog implements FollowedCatalog {
 
         @Override
         public DocumentDraft draft() {
-            return manifest.draft(held.documents());
+            return manifest.boundDraft(held.copy(), held.documents());
         }
 
         @Override

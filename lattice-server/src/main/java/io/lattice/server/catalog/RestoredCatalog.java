@@ -4,8 +4,6 @@ import com.google.protobuf.ByteString;
 import io.lattice.cp.document.CatalogDocuments;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDifference;
-import io.lattice.cp.document.ManifestDocuments;
-import io.lattice.cp.document.Problem;
 import io.lattice.cp.document.Revocations;
 import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
@@ -87,17 +85,12 @@ public final class RestoredCatalog {
                                                 now.getIdentities().getCertificatesList(),
                                                 now.getIdentities().getServerNamesList()));
                     }
-
-                    if (later != null
-                            && later.getId().equals(now.getId())
-                            && !LaterAccess.isActive(later)
-                            && LaterAccess.isActive(now)) {
-                        draft.tenants().put(name, now.toBuilder().setActive(false).build());
-                        report.add(
-                                "tenant %1$s was suspended after the restored point, and stays so until `lattice tenant resume %1$s`"
-                                        .formatted(name));
-                    }
                 });
+        for (String name : LaterAccess.keepSuspensions(draft, newest.draft)) {
+            report.add(
+                    "tenant %1$s was suspended after the restored point, and stays so until `lattice tenant resume %1$s`"
+                            .formatted(name));
+        }
         return report;
     }
 
@@ -133,15 +126,7 @@ public final class RestoredCatalog {
     ///
     /// @return a text that identifies the edits, or an empty string if there are none
     public String write(RocksStore database, Keyspace restored) throws IOException {
-        ManifestDifference change =
-                switch (draft.check()) {
-                    case ManifestDocuments.Outcome.Good(ManifestDocuments valid) ->
-                            valid.draft().since(documents.draft());
-                    case ManifestDocuments.Outcome.Refused(List<Problem> problems) ->
-                            throw new IOException(
-                                    "the restored catalog would be invalid: "
-                                            + problems.getFirst());
-                };
+        ManifestDifference change = documents.changeTo(draft);
         if (change.isEmpty()) {
             return "";
         }

@@ -40,6 +40,7 @@ import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnCatalog;
 import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.catalog.RememberedRevocations;
+import io.lattice.server.catalog.SavedAccessLoader;
 import io.lattice.server.catalog.SeenIdentities;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.catalog.StaleCopies;
@@ -91,6 +92,7 @@ final class ClusterAccess implements AutoCloseable {
     private final ClusterCatalog catalog;
     private final AdminParts parts;
     private final @Nullable StaleCopies staleCopies;
+    private final @Nullable SavedAccessLoader savedAccess;
     private final SpareRestores spareRestores;
     private final Thread balancing =
             Thread.ofVirtual().name("lattice-balance").unstarted(this::balance);
@@ -152,6 +154,10 @@ final class ClusterAccess implements AutoCloseable {
         this.staleCopies =
                 followed instanceof OwnCatalog own
                         ? new StaleCopies(dataDir, own.manifest(), own::tryRead, client)
+                        : null;
+        this.savedAccess =
+                followed instanceof OwnCatalog own && !config.grpc().insecure()
+                        ? new SavedAccessLoader(own.manifest(), savedTenants, life, dataDir)
                         : null;
         this.spareRestores =
                 new SpareRestores(cluster.nodeId(), dataDir, manifests.source(), client);
@@ -338,6 +344,10 @@ final class ClusterAccess implements AutoCloseable {
     /// @throws IOException if this version cannot read the catalog
     void start() throws IOException, InterruptedException {
         followed.start();
+        GroupHandle first = served(StandaloneManifest.GROUP);
+        if (savedAccess != null && first != null) {
+            savedAccess.start(first);
+        }
         tenants.refresh();
         if (staleCopies != null) {
             staleCopies.start();
@@ -417,6 +427,9 @@ final class ClusterAccess implements AutoCloseable {
         balancing.interrupt();
         if (staleCopies != null) {
             staleCopies.close();
+        }
+        if (savedAccess != null) {
+            savedAccess.close();
         }
         lifeKeeper.close();
         spareRestores.close();

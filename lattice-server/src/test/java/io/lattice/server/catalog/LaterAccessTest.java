@@ -75,4 +75,16 @@ class LaterAccessTest {
         assertThat(identities(draft).getCertificatesList()).containsExactly("kept");
         assertThat(draft.access().getRevokedList()).containsExactly("stolen");
     }
+
+    @Test
+    void anAdministratorWhoWasReplacedBeforeAnOpeningStaysRevoked() {
+        DocumentDraft draft = acme("1");
+        draft.setAccess(AccessDocument.newBuilder().addAdministrators("old").build());
+        DocumentDraft later = acme("1");
+        later.setAccess(AccessDocument.newBuilder().addRevoked("old").build());
+
+        LaterAccess.restrict(draft, later);
+
+        assertThat(draft.access()).isEqualTo(later.access());
+    }
 }

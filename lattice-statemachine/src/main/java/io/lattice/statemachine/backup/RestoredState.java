@@ -1,7 +1,7 @@
 package io.lattice.statemachine.backup;
 
-import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.proto.store.BackupMark;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.BlankChecksum;
@@ -197,7 +197,7 @@ public final class RestoredState {
             }
             // The new cluster may use revisions again, so its backups need timelines of their own.
             StoreMetadata stored = StoreMetadata.load(store);
-for (Keyspace keyspace : stored.keyspaces().all()) {
+            for (Keyspace keyspace : stored.keyspaces().all()) {
                 if (!keyspace.backup().equals(BackupMark.getDefaultInstance())) {
                     buffer.put(
                             Family.META,
@@ -213,16 +213,19 @@ for (Keyspace keyspace : stored.keyspaces().all()) {
     /// Returns a mark without a timeline that remembers from which backup the data descends, and how much of it the
     /// keyspace has.
     public static BackupMark descendantOf(Keyspace keyspace, int featureLevel) {
-BackupMark mark = keyspace.backup();
+        BackupMark mark = keyspace.backup();
         BackupMark.Builder next = BackupMark.newBuilder().addAllSetbacks(mark.getSetbacksList());
         if (!mark.getTimeline().isEmpty()) {
             next.getSourceBuilder()
                     .setTimeline(mark.getTimeline())
                     .setKeyId(mark.getBase().getKeyId());
-if (featureLevel >= FeatureLevel.KNOWN_AGES) {
-boolean unmarked = keyspace.hasUnsavedChanges() || mark.getAttempts().getCount() > 0;
-next.getSourceBuilder().setForcedRevision(keyspace.revision()).setSequence(mark.getSequence() + (unmarked ? 1 : 0));
-}
+            if (featureLevel >= FeatureLevel.KNOWN_AGES) {
+                boolean unmarked =
+                        keyspace.hasUnsavedChanges() || mark.getAttempts().getCount() > 0;
+                next.getSourceBuilder()
+                        .setForcedRevision(keyspace.revision())
+                        .setSequence(mark.getSequence() + (unmarked ? 1 : 0));
+            }
         } else if (mark.hasSource()) {
             next.setSource(mark.getSource());
         }

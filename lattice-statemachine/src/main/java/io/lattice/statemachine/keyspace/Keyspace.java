@@ -214,11 +214,14 @@ public record Keyspace(
 
     /// Returns whether the keyspace has changed since the last segment of its backup.
     public boolean hasUnsavedChanges() {
-return revision != backup.getRevision() || compactRevision != backup.getCompactRevision() || hasUnsavedUsers();
-}
+        return revision != backup.getRevision()
+                || compactRevision != backup.getCompactRevision()
+                || hasUnsavedUsers();
+    }
 
     /// Returns whether its users or roles have.
     public boolean hasUnsavedUsers() {
-return auth.revision() != backup.getAuthRevision() || auth.enabled() != backup.getAuthEnabled();
-}
+        return auth.revision() != backup.getAuthRevision()
+                || auth.enabled() != backup.getAuthEnabled();
+    }
 }

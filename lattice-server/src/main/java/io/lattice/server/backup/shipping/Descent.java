@@ -1,30 +1,26 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.cp.manifest.StandaloneManifest;
-import java.util.ArrayList;
-import java.util.Optional;
-import java.util.stream.Stream;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
-import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
-import io.lattice.server.backup.format.Provenance;
-import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.keyring.MissingKeyException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,25 +50,43 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
 
     /// Returns some of the saved data that a forced cluster, or one that has only imported tenants, would hide.
     List<SavedData> lacking(Set<String> displaced) throws IOException {
-if (tenants.stream().anyMatch(tenant -> SavedData.isChosen(tenant.state().backup()))) { return List.of(); }
-List<SavedData> lacking = new ArrayList<>();
-Task.map(recent(tenants.stream().filter(tenant -> !tenant.isCatalog())), tenant -> Optional.ofNullable(SavedData.hiddenBy(tenant, store, displaced))).forEach(hidden -> hidden.ifPresent(lacking::add));
-SavedData catalog = lackingCatalog(displaced);
-if (catalog != null) { lacking.addFirst(catalog); }
-return lacking;
-}
+        List<BackupMark.Source> sources =
+                tenants.stream()
+                        .map(tenant -> tenant.state().backup().getSource())
+                        .filter(source -> !source.getTimeline().isEmpty())
+                        .toList();
+        if (!sources.isEmpty()
+                && sources.stream().allMatch(source -> source.getForcedRevision() == 0)) {
+            return List.of();
+        }
+        List<SavedData> lacking = new ArrayList<>();
+        Task.map(
+                        recent(tenants.stream().filter(tenant -> !tenant.isCatalog())),
+                        tenant -> Optional.ofNullable(SavedData.hiddenBy(tenant, store, displaced)))
+                .forEach(hidden -> hidden.ifPresent(lacking::add));
+        SavedData catalog = lackingCatalog(displaced);
+        if (catalog != null) {
+            lacking.addFirst(catalog);
+        }
+        return lacking;
+    }
 
     /// A node outside the first group cannot vouch for the catalog, and leaves the succession to that group.
     private @Nullable SavedData lackingCatalog(Set<String> displaced) throws IOException {
-for (HostedTenant tenant : tenants) {
-if (tenant.isCatalog()) { return SavedData.hiddenBy(tenant, store, displaced); }
-}
-SavedData saved = SavedData.find(store, StandaloneManifest.CATALOG, "", displaced);
-if (saved != null && tenants.stream().noneMatch(tenant -> tenant.tenant().group().equals(StandaloneManifest.GROUP))) { throw NotOwnerException.undecided(); }
-return saved;
-}
-
-
+        for (HostedTenant tenant : tenants) {
+            if (tenant.isCatalog()) {
+                return SavedData.hiddenBy(tenant, store, displaced);
+            }
+        }
+        SavedData saved = SavedData.find(store, StandaloneManifest.CATALOG, "", displaced);
+        if (saved != null
+                && tenants.stream()
+                        .noneMatch(tenant ->
+                                tenant.tenant().group().equals(StandaloneManifest.GROUP))) {
+            throw NotOwnerException.undecided();
+        }
+        return saved;
+    }
 
     /// Returns whether the backup has grown since the restore. This also reveals an original that is
     /// stopped now.
@@ -122,10 +136,10 @@ return saved;
 
     private List<HostedTenant> sample(Function<HostedTenant, TimelineId> timeline) {
         return recent(tenants.stream().filter(tenant -> !timeline.apply(tenant).id().isEmpty()));
-}
+    }
 
-private static List<HostedTenant> recent(Stream<HostedTenant> candidates) {
-return candidates
+    private static List<HostedTenant> recent(Stream<HostedTenant> candidates) {
+        return candidates
                 .map(tenant -> Map.entry(tenant, -tenant.state().markedSecond()))
                 .sorted(Map.Entry.comparingByValue())
                 .limit(SAMPLE_MAX)

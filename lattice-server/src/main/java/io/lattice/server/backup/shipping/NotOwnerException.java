@@ -1,15 +1,15 @@
 package io.lattice.server.backup.shipping;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.io.IOException;
 
 /// Thrown when a cluster may not write to a location, because it does not own it.
 final class NotOwnerException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-private static final int NAMED_MAX = 3;
+    private static final int NAMED_MAX = 3;
 
     private final boolean undecided;
 
@@ -36,11 +36,18 @@ private static final int NAMED_MAX = 3;
 
     /// Returns the exception for a cluster that descends from the backup, but lacks some of it.
     static NotOwnerException behind(List<SavedData> lacking) {
-String named = lacking.stream().limit(NAMED_MAX).map(SavedData::describe).collect(Collectors.joining(", "));
-return new NotOwnerException("this cluster knows less than the backup, which has %s%s. Restore the cluster to get that back. To hide it and keep the present data, run `lattice backup now --take-over`".formatted(named, lacking.size() > NAMED_MAX ? ", and more" : ""), false);
-}
+        String named =
+                lacking.stream()
+                        .limit(NAMED_MAX)
+                        .map(SavedData::describe)
+                        .collect(Collectors.joining(", "));
+        return new NotOwnerException(
+                "this cluster knows less than the backup, which has %s%s. Restore the cluster to get that back. To hide it and keep the present data, run `lattice backup now --take-over`"
+                        .formatted(named, lacking.size() > NAMED_MAX ? ", and more" : ""),
+                false);
+    }
 
-boolean isUndecided() {
+    boolean isUndecided() {
         return undecided;
     }
 }

@@ -302,8 +302,10 @@ final class Ownership {
                     "and this cluster was restored as a copy, with --single-group or only some tenants");
         }
         if (owners.claimsOf(life).stream().noneMatch(owners::isDenied)) {
-List<SavedData> lacking = descent().lacking(owners.besides(owners.owner()));
-if (!lacking.isEmpty()) { throw NotOwnerException.behind(lacking); }
+            List<SavedData> lacking = descent().lacking(owners.besides(owners.owner()));
+            if (!lacking.isEmpty()) {
+                throw NotOwnerException.behind(lacking);
+            }
             Owners.Claim unanswered = awaitClaim(mark, false);
             if (!descent().hasOriginalGoneOn()) {
                 beginTerm(mark, owners.owner(), Owners.Way.BEGAN);

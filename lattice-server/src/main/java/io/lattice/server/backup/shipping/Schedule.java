@@ -1,7 +1,6 @@
 package io.lattice.server.backup.shipping;
 
 import io.lattice.proto.store.BackupMark;
-import io.lattice.statemachine.keyspace.Keyspace;
 import java.time.Duration;
 
 /// Decides when the parts of a tenant's backup are due.
@@ -20,10 +19,6 @@ record Schedule(Duration interval, Duration retention) {
     private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
     private static final Duration POLL_PAUSE_MAX = Duration.ofSeconds(5);
     private static final Duration UPKEEP_PAUSE_MAX = Duration.ofMinutes(10);
-
-
-
-
 
     /// Returns whether the next segment should come with a base.
     boolean isBaseDue(BackupMark mark, long nowSecond) {

@@ -1,6 +1,8 @@
 package io.lattice.server.backup.shipping;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;
@@ -9,11 +11,14 @@ import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.placement.SavedTenants;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Looks into a tenant's folder, or writes its [ErasureMark], on the node that an administrator has called. Thread-safe.
 public final class TenantFolders implements SavedTenants {
@@ -71,11 +76,20 @@ public final class TenantFolders implements SavedTenants {
 
     @Override
     public boolean hasData(String tenant, String tenantId) throws IOException {
+        return find(tenant, tenantId) != null;
+    }
+
+    @Override
+    public Map<String, ByteString> catalog(Path scratch) throws IOException {
+        SavedData saved = find(StandaloneManifest.CATALOG, "");
+        return saved == null ? Map.of() : saved.readKeys(shipping.store(), scratch);
+    }
+
+    private @Nullable SavedData find(String tenant, String tenantId) throws IOException {
         ObjectStore store = timedStore();
         try {
             Owners owners = Owners.list(store);
-            return SavedData.find(store, tenant, tenantId, owners.besides(owners.owner()))
-                    != null;
+            return SavedData.find(store, tenant, tenantId, owners.besides(owners.owner()));
         } catch (CancellationException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -1,6 +1,5 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
@@ -73,7 +72,9 @@ final class TenantShipper {
             super(
                     "its data does not descend from its backup, which has %3$s. While the tenant is empty, `lattice backup restore --tenant %1$s --into %1$s` with --from gets that back. After a write, restore group %2$s as in docs/backup.md. To keep the present data, run `lattice backup now --tenant %1$s --take-over`"
                             .formatted(
-                                    tenant.tenant().name(), tenant.tenant().group(), hidden.describe()));
+                                    tenant.tenant().name(),
+                                    tenant.tenant().group(),
+                                    hidden.describe()));
         }
     }
 
@@ -246,7 +247,10 @@ final class TenantShipper {
     /// @return true if it would, and an administrator has asked for that
     private boolean requireDescent(HostedTenant tenant, BackupMark mark) throws IOException {
         boolean imported = !mark.hasSource() && !tenant.state().residence().getSource().isEmpty();
-SavedData hidden = tenant.isCatalog() || imported ? null : SavedData.hiddenBy(
+        SavedData hidden =
+                tenant.isCatalog() || imported
+                        ? null
+                        : SavedData.hiddenBy(
                                 tenant,
                                 shipping.store(),
                                 shipping.ownership().owners().besides(life));
@@ -315,8 +319,6 @@ SavedData hidden = tenant.isCatalog() || imported ? null : SavedData.hiddenBy(
             }
         }
     }
-
-
 
     /// Returns whether new objects get another key than the newest base has. A new base then lets
     /// the old key age out with the retention.

@@ -1,8 +1,8 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
+import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
@@ -247,9 +247,9 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
                     .formatted(contenders.getLast());
         }
         if (isMarkedAsErased(folder, own)) {
-return "the backup says that this tenant was erased, so a restore leaves it out. If the disks were put back to keep it, run `lattice backup now --take-over`";
-}
-Set<String> displaced = ownership.owners().besides(ownership.life());
+            return "the backup says that this tenant was erased, so a restore leaves it out. If the disks were put back to keep it, run `lattice backup now --take-over`";
+        }
+        Set<String> displaced = ownership.owners().besides(ownership.life());
         for (TimelineId other : folder.timelines()) {
             if (ownership.isDisputed(folder, other)) {
                 return conflictWith(other.id());
@@ -268,12 +268,12 @@ Set<String> displaced = ownership.owners().besides(ownership.life());
 
     /// An erasure writes its mark while the tenant is suspended, so an active tenant has come back from before it.
     private boolean isMarkedAsErased(TenantFolder folder, TimelineId own) throws IOException {
-for (ErasureMark erasure : folder.erasures()) {
-if (erasure.timeline().equals(own) && tenant.tenant().service().active()) {
-Timeline end = Timeline.listFrom(store, own, tenant.state().backup().getSequence());
-return !end.objects().isEmpty() && erasure.ends(end);
-}
-}
-return false;
-}
+        for (ErasureMark erasure : folder.erasures()) {
+            if (erasure.timeline().equals(own) && tenant.tenant().service().active()) {
+                Timeline end = Timeline.listFrom(store, own, tenant.state().backup().getSequence());
+                return !end.objects().isEmpty() && erasure.ends(end);
+            }
+        }
+        return false;
+    }
 }

@@ -222,29 +222,32 @@ class OwnershipModelTest {
     }
 
     @ParameterizedTest
-@MethodSource("seeds")
-void aForcedSurvivorSucceedsExactlyIfItHasAllThatIsSaved(long seed) throws Exception {
-random = new SplittableRandom(seed);
-writeAndSaveSome();
-ShippingCluster forced = add(owner.force());
-long known = forced.mark().getSource().getForcedRevision();
-writeAndSaveSome();
-owner.kill();
-long saved = owner.mark().getRevision();
-// The survivor may reach the same revision with other data.
-IntStream.range(0, random.nextInt(4)).forEach(_ -> forced.write());
+    @MethodSource("seeds")
+    void aForcedSurvivorSucceedsExactlyIfItHasAllThatIsSaved(long seed) throws Exception {
+        random = new SplittableRandom(seed);
+        writeAndSaveSome();
+        ShippingCluster forced = add(owner.force());
+        long known = forced.mark().getSource().getForcedRevision();
+        writeAndSaveSome();
+        owner.kill();
+        long saved = owner.mark().getRevision();
+        // The survivor may reach the same revision with other data.
+        IntStream.range(0, random.nextInt(4)).forEach(_ -> forced.write());
 
-forced.start();
-settle();
+        forced.start();
+        settle();
 
-assertThat(Owners.list(site.open()).owner()).isEqualTo(saved > known ? owner.life : forced.life);
-assertThat(forced.mark().getSegmentFailure().contains("acme up to revision " + saved)).as("%s names what it lacks", forced).isEqualTo(saved > known);
-forced.takeOver();
-settle();
-assertThat(forced).matches(ShippingCluster::isSaved, "has saved everything");
-}
+        assertThat(Owners.list(site.open()).owner())
+                .isEqualTo(saved > known ? owner.life : forced.life);
+        assertThat(forced.mark().getSegmentFailure().contains("acme up to revision " + saved))
+                .as("%s names what it lacks", forced)
+                .isEqualTo(saved > known);
+        forced.takeOver();
+        settle();
+        assertThat(forced).matches(ShippingCluster::isSaved, "has saved everything");
+    }
 
-private void writeAndSaveSome() throws InterruptedException {
+    private void writeAndSaveSome() throws InterruptedException {
         for (int left = random.nextInt(6); left > 0; left--) {
             if (random.nextBoolean()) {
                 owner.write();

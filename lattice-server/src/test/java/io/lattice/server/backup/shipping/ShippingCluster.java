@@ -1,7 +1,5 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.statemachine.backup.RestoredState;
-import io.lattice.statemachine.keyspace.FeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
@@ -15,6 +13,8 @@ import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.simulation.ManualClock;
 import io.lattice.server.simulation.StoreReplica;
 import io.lattice.statemachine.apply.Requests;
+import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.txn.Outcome;
 import java.io.IOException;
 import java.time.Duration;
@@ -80,12 +80,12 @@ final class ShippingCluster {
 
     /// Returns a stopped cluster with a new life, which was forced from this one's present disks.
     ShippingCluster force() throws InterruptedException {
-int keyspace = site.group.copyOf(tenant.tenant().keyspace());
-ShippingCluster forced = new ShippingCluster(site, keyspace, "%016x".formatted(keyspace));
-BackupMark rewound = RestoredState.descendantOf(tenant.state(), FeatureLevel.own());
-Marks.change(forced.tenant, _ -> rewound.toBuilder());
-return forced;
-}
+        int keyspace = site.group.copyOf(tenant.tenant().keyspace());
+        ShippingCluster forced = new ShippingCluster(site, keyspace, "%016x".formatted(keyspace));
+        BackupMark rewound = RestoredState.descendantOf(tenant.state(), FeatureLevel.own());
+        Marks.change(forced.tenant, _ -> rewound.toBuilder());
+        return forced;
+    }
 
     /// Starts the cluster, or restarts it.
     void start() {
