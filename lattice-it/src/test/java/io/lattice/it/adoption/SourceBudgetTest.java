@@ -94,7 +94,7 @@ class SourceBudgetTest {
     void theStatusSaysThatWorkWaitsForASlowEtcd() throws IOException {
         TestCluster etcd = clusters.plain("slow-etcd", new EtcdKind(false), 1);
         link = new Forwarder(etcd);
-        Trial trial = Trial.prepare(clusters, "slow", etcd, link.url(), "");
+        Trial trial = Trial.prepare(clusters, "slow", etcd, link.url() + "/", "");
         trial.start("prod");
         trial.awaitEqual();
 

@@ -39,9 +39,9 @@ final class SourceKeys {
         String prefix = SECTION + "." + name + ".";
         this.name = name;
         this.endpoints =
-                ConfigKey.required(prefix + "endpoints", ValueType.someOf(ValueType.url()));
+                ConfigKey.required(prefix + "endpoints", ValueType.someOf(ValueType.endpoint()));
         this.metricsUrls =
-                ConfigKey.optional(prefix + "metrics_urls", ValueType.someOf(ValueType.url()));
+                ConfigKey.optional(prefix + "metrics_urls", ValueType.someOf(ValueType.endpoint()));
         this.ca = ConfigKey.optional(prefix + "tls_ca_path", ValueType.path());
         this.certificate = ConfigKey.optional(prefix + "tls_chain_path", ValueType.path());
         this.key = ConfigKey.optional(prefix + "tls_key_path", ValueType.path());

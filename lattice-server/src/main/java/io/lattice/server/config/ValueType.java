@@ -159,6 +159,12 @@ record ValueType<T>(
                 Objects::nonNull);
     }
 
+    /// Returns the type of a URL that may end with a slash, as etcdctl allows.
+    static ValueType<URI> endpoint() {
+        return string(
+                url().allowed(), text -> parseUrl(text.replaceFirst("/$", "")), Objects::nonNull);
+    }
+
     static ValueType<LatticeConfig.Peer> peer(ValueType<String> nodeId) {
         return string(
                 "\"node_id=host:port\" or \"node_id=http[s]://host:port\"",
