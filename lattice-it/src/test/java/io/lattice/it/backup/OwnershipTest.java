@@ -74,7 +74,8 @@ class OwnershipTest {
         BackedUpNode empty = start(CLUSTERS, "empty", BackedUpNode.sections(folder, ""));
         empty.put("acme", "k", "one");
         empty.put("acme", "k", "two");
-        assertThat(empty.run("backup", "now").err()).contains("was not restored from it");
+        assertThat(empty.run("backup", "now").err())
+                .contains("was not restored from it", "hides the saved acme", "docs/restore.md");
         assertThat(tenantFiles(folder)).isEqualTo(before);
 
         assertThat(empty.run("backup", "now", "--take-over").orThrow().err())

@@ -1,8 +1,9 @@
 package io.lattice.server.backup.shipping;
 
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /// Thrown when a cluster may not write to a location, because it does not own it.
 final class NotOwnerException extends IOException {
@@ -36,15 +37,24 @@ final class NotOwnerException extends IOException {
 
     /// Returns the exception for a cluster that descends from the backup, but lacks some of it.
     static NotOwnerException behind(List<SavedData> lacking) {
-        String named =
-                lacking.stream()
-                        .limit(NAMED_MAX)
-                        .map(SavedData::describe)
-                        .collect(Collectors.joining(", "));
+
         return new NotOwnerException(
-                "this cluster knows less than the backup, which has %s%s. Restore the cluster to get that back. To hide it and keep the present data, run `lattice backup now --take-over`"
-                        .formatted(named, lacking.size() > NAMED_MAX ? ", and more" : ""),
+                "this cluster knows less than the backup, which has %s. Restore the cluster to get that back. To hide it and keep the present data, run `lattice backup now --take-over`"
+                        .formatted(some(Lists.transform(lacking, SavedData::describe))),
                 false);
+    }
+
+    /// Returns the exception for a cluster that does not descend from the backup of these tenants.
+    static NotOwnerException unrelated(String owner, List<String> tenants) {
+        return refused(
+                owner,
+                "and this cluster was not restored from it, so a take-over hides the saved %s. If this cluster has lost its disks, restore it as in docs/restore.md"
+                        .formatted(tenants.isEmpty() ? "data" : some(tenants)));
+    }
+
+    private static String some(List<String> names) {
+        String first = String.join(", ", Iterables.limit(names, NAMED_MAX));
+        return names.size() > NAMED_MAX ? first + ", and more" : first;
     }
 
     boolean isUndecided() {

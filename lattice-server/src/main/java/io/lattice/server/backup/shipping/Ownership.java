@@ -281,8 +281,7 @@ final class Ownership {
             // Another leader of this life may have begun just now.
             list();
             if (!isOwner()) {
-                throw NotOwnerException.refused(
-                        owners.owner(), "and this cluster was not restored from it");
+                throw NotOwnerException.unrelated(owners.owner(), Catalog.tenants(store));
             }
         }
     }
