@@ -159,7 +159,7 @@ class GroupRecoveryTest {
                 .hasMessageContaining("--keep-data");
 
         lattice(advised("reused", 0) + " --yes").orThrow();
-        lattice(advised("reused", 0)).orThrow();
+        lattice(advised("reused", 0) + " --empty").orThrow();
         lattice(advised("given", 1)).orThrow();
         lattice(advised("moved", 0) + " --yes").orThrow();
         lattice("tenant create adopted --keep-data").orThrow();

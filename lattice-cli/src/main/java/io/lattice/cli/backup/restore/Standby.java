@@ -109,7 +109,6 @@ public final class Standby {
             } catch (ReplacedException e) {
                 throw e;
             } catch (IOException e) {
-
                 if (e instanceof EtcdException refused && refused.is(Refusal.NOT_ARRIVING)) {
                     // The next poll finds out whether the tenant was promoted or erased.
                     continue;
