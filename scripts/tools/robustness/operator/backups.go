@@ -15,8 +15,8 @@ import (
 const catalog = "_catalog"
 
 // needsTakeOver matches the failures that an operator is told to settle. A group may have been forced from a disk
-// that is older than its backup, or restored with --skip-tenant.
-var needsTakeOver = regexp.MustCompile("does not descend|knows less|restored as a copy")
+// that is older than its backup.
+var needsTakeOver = regexp.MustCompile("does not descend|knows less")
 
 // save waits until the backup has everything.
 func (o *Operator) save() error { return o.requestBackup(false) }

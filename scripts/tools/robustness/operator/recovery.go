@@ -17,10 +17,7 @@ import (
 // repairsMax is how many advised commands one tenant may need.
 const repairsMax = 3
 
-var (
-	advisedCommand = regexp.MustCompile("`lattice ([^`]+)`")
-	advisedSkip    = regexp.MustCompile(`add --skip-tenant (\S+)`)
-)
+var advisedCommand = regexp.MustCompile("`lattice ([^`]+)`")
 
 func (o *Operator) restoreCluster() error {
 	o.note("restore-cluster", "")
@@ -80,11 +77,7 @@ func (o *Operator) restoreEarlier() error {
 	t := pick(o, o.customers())
 	nodes, options := o.groups[t.group], []string{"--group", t.group, "--at", point.UTC().Format(time.RFC3339)}
 	return o.goBack("restore-earlier", t, func() error {
-		err := o.restore(nodes, options...)
-		if younger := advisedSkip.FindStringSubmatch(fmt.Sprint(err)); younger != nil {
-			err = o.restore(nodes, append(options, "--skip-tenant", younger[1])...)
-		}
-		if err != nil {
+		if err := o.restore(nodes, options...); err != nil {
 			return err
 		}
 		return inOrder(func() error { return site.Start(nodes) }, func() error { return o.checkRefusals(nodes[0]) })

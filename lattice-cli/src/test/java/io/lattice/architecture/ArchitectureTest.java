@@ -75,6 +75,7 @@ class ArchitectureTest {
                     "RaftView",
                     "RatisSettings",
                     "ReadIndex",
+                    "StoppedMember",
                     "WriteSettings");
 
     /// The classes that may use private members or internal packages of a library. Each of them has

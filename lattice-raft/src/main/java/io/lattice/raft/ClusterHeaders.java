@@ -37,6 +37,7 @@ record ClusterHeaders(UUID clusterId, ClusterLife life)
             Set.of(
                     GroupsGrpc.getIntroduceMethod().getFullMethodName(),
                     GroupsGrpc.getGreetMethod().getFullMethodName(),
+                    GroupsGrpc.getSurveyMethod().getFullMethodName(),
                     GroupsGrpc.getRecallMethod().getFullMethodName(),
                     GroupsGrpc.getReadCatalogMethod().getFullMethodName(),
                     GroupsGrpc.getDisputeCatalogMethod().getFullMethodName());

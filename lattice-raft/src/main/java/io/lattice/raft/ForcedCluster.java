@@ -5,6 +5,7 @@ import io.lattice.raft.member.LoneCluster;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.IntToLongFunction;
 
 /// Recovers from the permanent loss of a quorum by making this node the only voter of its Raft
 /// groups, like etcd's `--force-new-cluster`. Groups that still have a leader on another node are
@@ -24,15 +25,20 @@ public final class ForcedCluster {
     /// it afterwards. Call this method before a [RaftHost] is started.
     ///
     /// @param groups all groups that this node belongs to
+    /// @param bumps returns the amount by which to raise a keyspace's revision
+    /// @return the names of the forced groups
     /// @throws IOException if a directory can't be used
-    public static void make(
-            RaftSettings settings, List<GroupSettings> groups, Preparation preparation)
+    public static List<String> make(
+            RaftSettings settings,
+            List<GroupSettings> groups,
+            IntToLongFunction bumps,
+            Preparation preparation)
             throws IOException, InterruptedException {
-        new LoneCluster(
+        return new LoneCluster(
                         settings.node(),
                         groups,
                         settings.tls(),
                         settings.ratis().electionTimeoutMax())
-                .make(StoreOptions.defaults(), preparation::run);
+                .make(StoreOptions.defaults(), bumps, preparation::run);
     }
 }

@@ -15,6 +15,7 @@ import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
@@ -34,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -146,6 +148,12 @@ public final class GroupHandle implements GroupReplica {
                                 .isPresent())
                 .map(Member::nodeId)
                 .toList();
+    }
+
+    /// Returns the position of the last entry in this member's log, or else in its store.
+    public LogPosition lastEntry() {
+        TermIndex last = view.lastEntry();
+        return last == null ? store().applied() : new LogPosition(last.getTerm(), last.getIndex());
     }
 
     public RaftView view() {

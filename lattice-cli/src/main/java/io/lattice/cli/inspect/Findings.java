@@ -165,14 +165,14 @@ final class Findings {
                     "LatticeNoLeader",
                     "Group %s has no leader, because it has no majority without %s."
                             .formatted(group.getName(), missing),
-                    "Start %s. If a majority has lost its data, follow docs/lost-majority.md."
+                    "Start %s. If a majority has lost its data, run `lattice recover` on a node (docs/lost-majority.md)."
                             .formatted(missing));
         } else {
             findings.problem(
                     "LatticeNoLeader",
                     "Group %s has no leader, although a majority of its voters runs."
                             .formatted(group.getName()),
-                    "An election takes a few seconds. If this lasts, check the nodes' disks, and that they reach each other's Raft ports. If a majority has lost its data, follow docs/lost-majority.md.");
+                    "An election takes a few seconds. If this lasts, check the nodes' disks, and that they reach each other's Raft ports. If a majority has lost its data, run `lattice recover` on a node (docs/lost-majority.md).");
         }
     }
 
@@ -210,7 +210,7 @@ final class Findings {
                                     .formatted(name)
                             : damaged
                                     ? "Repair its damaged store."
-                                    : "Start it again. If its disk is lost or its log names a damaged file, follow docs/replace-a-disk.md.");
+                                    : "Start it again. If its disk is lost or damaged, or it runs but stays out, run `lattice recover` there (docs/replace-a-disk.md).");
         } else if (!damaged && !node.getSickness().isEmpty()) {
             findings.problem(
                     "LatticeNodeSick",

@@ -9,6 +9,7 @@ import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.inspect.BackupReport;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.TenantReport;
+import io.lattice.server.recovery.StandbyAge;
 import io.lattice.server.time.Durations;
 import java.time.Duration;
 import java.util.HashSet;
@@ -22,7 +23,6 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
     private static final double QUOTA_SHARE_MAX = 0.8;
     private static final long BACKUP_DELAY_SECONDS_MAX = 60;
     private static final long GAP_SECONDS_MAX = 3_600;
-    private static final long STALLED_SECONDS_MAX = 300;
 
     /// Checks all but the alarms, which are more urgent.
     void checkProtection(List<NodeReport> reports) {
@@ -135,6 +135,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                     "The backup of tenant %s fails.".formatted(tenant.getName()),
                     backup.getDecision().isEmpty()
                             ? advice
+                                    + " If disks were lost or put back, run `lattice recover` on a node."
                             : "The cause is that %s.".formatted(backup.getDecision()));
         } else if (backup.getState() != TenantBackup.State.NO_BASE
                 && backup.getLagSeconds()
@@ -196,7 +197,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                                 tenant.getBackup().getStalledSeconds(),
                                 Math::min));
         stalled.forEach((tenant, seconds) -> {
-            if (seconds > STALLED_SECONDS_MAX) {
+            if (seconds > StandbyAge.STALLED_AFTER.toSeconds()) {
                 findings.warning(
                         "LatticeStandbyStalled",
                         "The standby or restore of tenant %s has made no progress for %s."

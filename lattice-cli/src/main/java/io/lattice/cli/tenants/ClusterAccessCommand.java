@@ -36,6 +36,9 @@ final class ClusterAccessCommand extends AdminCommand {
                     out.println(
                             "admin.identities:  " + list(access.getConfiguredAdministratorsList()));
                     out.println("revoked:           " + list(access.getRevokedList()));
+                    if (access.getReservedCount() > 0) {
+                        out.println("reserved:          " + list(access.getReservedList()));
+                    }
                 });
     }
 

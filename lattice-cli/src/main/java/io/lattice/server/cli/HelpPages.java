@@ -31,7 +31,9 @@ final class HelpPages {
                     new Group(
                             "Manage tenants, nodes and groups",
                             "tenant cluster node group balance catalog cp"),
-                    new Group("Back up and recover", "backup undo snapshot keyring encryption"),
+                    new Group(
+                            "Back up and recover",
+                            "recover force backup undo snapshot keyring encryption"),
                     new Group("Move from etcd", "adopt check-takeover migrate"),
                     new Group("About this program", "version completion help"));
 

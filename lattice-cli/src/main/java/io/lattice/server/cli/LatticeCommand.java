@@ -3,6 +3,8 @@ package io.lattice.server.cli;
 import io.lattice.cli.backup.commands.BackupCommands;
 import io.lattice.cli.console.ConsoleCommand;
 import io.lattice.cli.inspect.commands.InspectCommands;
+import io.lattice.cli.recovery.ForceCommand;
+import io.lattice.cli.recovery.RecoverCommand;
 import io.lattice.cli.tenants.TenantCommands;
 import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ParentCommand;
@@ -63,6 +65,8 @@ final class LatticeCommand extends ParentCommand {
         clients.add(Subcommand.of("enable-auth", () -> new EnableAuthCommand(environment)));
         clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
+        clients.add(Subcommand.of("recover", () -> new RecoverCommand(environment)));
+
         Optional<Subcommand> client = named(clients, ArgumentOrder.firstWord(List.of(arguments)));
         CommandLine lattice = new CommandLine(new LatticeCommand());
         if (client.isPresent()) {
@@ -117,6 +121,7 @@ final class LatticeCommand extends ParentCommand {
             Map<String, String> environment,
             NodeRunner runner) {
         lattice.addSubcommand(new StartCommand(environment, runner))
+                .addSubcommand(new ForceCommand(environment))
                 .addSubcommand(new InitCommand())
                 .addSubcommand(
                         new CommandLine(new ConfigCommand())

@@ -1,11 +1,14 @@
 package io.lattice.cp.document;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.FirstListing;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +47,9 @@ public final class Revocations {
             }
         });
         first.putAll(firstTenants(edited.access()));
+        Map<String, String> reserved = reservations(edited.access());
+        reserved.keySet().removeAll(before.keySet());
+        reserved.keySet().removeAll(outright(earlier.access()));
         AccessDocument.Builder access =
                 edited.access().toBuilder().clearShared().clearRevoked().addAllRevoked(revoked);
         after.forEach((identity, tenants) -> {
@@ -60,7 +66,51 @@ public final class Revocations {
             }
             access.clearRevoked().addAllRevoked(revoked);
         }
-        edited.setAccess(access.build());
+        reserved.keySet().retainAll(revoked);
+        edited.setAccess(withReservations(access.build(), reserved));
+    }
+
+    /// Returns the identities that get nothing only because their tenant is absent, each with that tenant's id or name.
+    public static Map<String, String> reservations(AccessDocument access) {
+        Map<String, String> reserved = new TreeMap<>(firstTenants(access));
+        reserved.keySet().retainAll(new HashSet<>(access.getRevokedList()));
+        return reserved;
+    }
+
+    /// Returns the revoked identities that are reserved for no tenant.
+    public static Set<String> outright(AccessDocument access) {
+        return Sets.difference(
+                new LinkedHashSet<>(access.getRevokedList()), firstTenants(access).keySet());
+    }
+
+    /// Revokes those of some identities that a draft does not list.
+    ///
+    /// @param holders the tenants for which some of them are reserved
+    public static void refuse(
+            DocumentDraft draft, Set<String> identities, Map<String, String> holders) {
+        Set<String> listed = tenantsByIdentity(draft).keySet();
+        Map<String, String> first = firstTenants(draft.access());
+        Set<String> unlisted = Sets.difference(identities, listed);
+        first.keySet().removeAll(unlisted);
+        first.putAll(Maps.filterKeys(holders, unlisted::contains));
+        draft.setAccess(
+                withShared(
+                        draft.access().toBuilder().clearShared().addAllRevoked(unlisted), first));
+        record(draft, draft);
+    }
+
+    /// Reservations that do not fit into the document become revocations.
+    private static AccessDocument withReservations(
+            AccessDocument access, Map<String, String> reserved) {
+        AccessDocument whole = withShared(access.toBuilder(), reserved);
+        return reserved.isEmpty() || bytes(whole) > BYTES_MAX ? access : DocumentOrder.of(whole);
+    }
+
+    private static AccessDocument withShared(
+            AccessDocument.Builder access, Map<String, String> tenants) {
+        tenants.forEach((identity, tenant) ->
+                access.addSharedBuilder().setIdentity(identity).setTenant(tenant));
+        return access.build();
     }
 
     /// Adds what a node remembers to a draft's access document, as older than what that has.
@@ -76,9 +126,7 @@ public final class Revocations {
                         .addAllRevoked(older)
                         .addAllRevoked(stored.getRevokedList())
                         .clearShared();
-        first.forEach((identity, tenant) ->
-                access.addSharedBuilder().setIdentity(identity).setTenant(tenant));
-        draft.setAccess(access.build());
+        draft.setAccess(withShared(access, first));
     }
 
     /// Returns the first tenant of each shared identity.

@@ -1,5 +1,6 @@
 package io.lattice.cp.manifest;
 
+import com.google.common.collect.Sets;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -24,6 +25,11 @@ public record AccessRules(
         administrators = Set.copyOf(administrators);
         revoked = Set.copyOf(revoked);
         firstTenants = Map.copyOf(firstTenants);
+    }
+
+    /// Returns those of the revoked identities that get nothing only because the catalog lacks their tenant.
+    public Set<String> reserved() {
+        return Sets.intersection(firstTenants.keySet(), revoked);
     }
 
     /// Returns a digest that stands for an identity among the revoked ones, without naming it.

@@ -325,5 +325,10 @@ public record Manifest(
         public Replica(String nodeId, String raftAddress) {
             this(nodeId, raftAddress, List.of());
         }
+
+        /// Returns a stand-in for whichever node is at an address. No node can have its id.
+        public static Replica at(String raftAddress) {
+            return new Replica("at " + raftAddress, raftAddress);
+        }
     }
 }

@@ -46,6 +46,9 @@ final class Connection {
         String text;
         if (name != null) {
             text = "this client may not use the tenant \"" + name + "\"";
+        } else if (unlisted && client.isIn(tenants.access().reserved())) {
+            text =
+                    "found a certificate whose tenant is only in the backup; allowed one that a tenant of this cluster lists";
         } else if (unlisted && tenants.revokes(client.identities())) {
             text = "found a certificate whose identity is revoked; allowed one that a tenant lists";
         } else if (unlisted && !rules.isOpen(tenants.access())) {

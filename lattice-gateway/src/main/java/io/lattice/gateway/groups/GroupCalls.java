@@ -20,6 +20,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The calls of `lattice.peer.v1.Groups` to a cluster's groups and nodes. A request may arrive more than once, and
 /// one whose call has failed may still take effect.
@@ -82,6 +83,23 @@ public interface GroupCalls {
                 greetAnyLife(nodes, GreetRequest.newBuilder().setRefresh(refresh).build(), timeout);
         states.values().removeIf(this::isStranger);
         return states;
+    }
+
+    /// Returns the state of a node if it responds at an address, or else null. It dials that address even for this node.
+    default @Nullable NodeState greetAt(Manifest.Replica node, Duration timeout)
+            throws InterruptedException {
+        return callAll(
+                        List.of(Manifest.Replica.at(node.raftAddress())),
+                        GroupsGrpc.getGreetMethod(),
+                        GreetRequest.getDefaultInstance(),
+                        CallOptions.DEFAULT
+                                .withDeadline(Blocking.deadline(timeout))
+                                .withWaitForReady())
+                .values()
+                .stream()
+                .filter(state -> state.getNodeId().equals(node.nodeId()))
+                .findAny()
+                .orElse(null);
     }
 
     /// Returns whether a node is known to belong to another life than this node.

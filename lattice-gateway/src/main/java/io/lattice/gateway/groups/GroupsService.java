@@ -73,8 +73,9 @@ public final class GroupsService implements BindableService {
         return member;
     }
 
+    /// Calls a handler directly.
     @SuppressWarnings("unchecked") // `handle` has paired the method with a handler of its types.
-    <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Deadline deadline)
+    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Deadline deadline)
             throws InterruptedException {
         Handler<Q, A> handler = (Handler<Q, A>) Objects.requireNonNull(handlers.get(method));
         try {

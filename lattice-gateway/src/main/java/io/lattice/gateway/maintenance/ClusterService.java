@@ -177,10 +177,20 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                         .setId(request.getID())
                         .addAllPeerUrls(PeerUrls.ofMember(address, request.getPeerURLsList()))
                         .build();
-        if (AgreedMembers.addressesOf(updated).stream().noneMatch(address::equalsIgnoreCase)) {
+        if (AgreedMembers.addressesOf(updated).stream().noneMatch(address::equalsIgnoreCase)
+                && !isAnnounced(known.getNodeId(), AgreedMembers.addressOf(updated))) {
             requireNoOtherGroup(known);
         }
         return updated;
+    }
+
+    /// Returns whether `lattice node add` has given a node's other groups its new address.
+    private boolean isAnnounced(String node, String address) {
+        return manifests.current().groups().values().stream()
+                .flatMap(group -> group.members().stream())
+                .anyMatch(member ->
+                        member.nodeId().equals(node)
+                                && member.raftAddress().equalsIgnoreCase(address));
     }
 
     /// A node ends when it leaves the first group, and its other groups know it by its address.
@@ -199,7 +209,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         if (!others.isEmpty() || manifest.registeredNodes().containsKey(node)) {
             throw Status.FAILED_PRECONDITION
                     .withDescription(
-                            "lattice: found the node %s, which is also %s; %s: run `lattice node remove %s` first"
+                            "lattice: found the node %s, which is also %s; %s: run `lattice node remove %s` first. If the node has only moved, run `lattice node add` with its new address instead"
                                     .formatted(
                                             node,
                                             others.isEmpty()

@@ -184,10 +184,12 @@ class ContinuousBackupTest {
                                         "--at",
                                         before,
                                         "--data-dir",
-                                        CLUSTERS.directory("too-early"))
-                                .err())
-                .contains("add --skip-tenant young");
-        restoreAll(node.cluster(), folder, "--at", before.toString(), "--skip-tenant=young");
+                                        CLUSTERS.directory("earlier"))
+                                .orThrow()
+                                .out())
+                .contains("tenant young did not exist")
+                .doesNotContain("copy,");
+        restoreAll(node.cluster(), folder, "--at", before.toString());
 
         assertThat(node.get("acme", "k")).isEqualTo("of the first owner");
     }

@@ -98,7 +98,6 @@ class LiveRestoreTest {
         }
         node.compact("default", 280);
         node.run("backup", "now", "--tenant", "default").orThrow();
-        List<Long> expected = node.hash("default");
         Path work = node.cluster().node(0).directory();
         List<String> restore =
                 node.connected(
@@ -128,7 +127,7 @@ class LiveRestoreTest {
         node.awaitSaved("default");
         Command.run(LIMIT, restore).orThrow();
 
-        assertThat(node.hash("copy")).isEqualTo(expected);
+        assertThat(node.hash("copy")).isEqualTo(node.hash("default"));
         assertThat(work).isDirectoryNotContaining("glob:**/lattice-scratch-*");
     }
 

@@ -145,21 +145,24 @@ class OldDisksTest {
     }
 
     @Test
-    void aTenantFromBeforeItsErasureIsReportedAndATakeOverKeepsIt() throws IOException {
+    void aTenantFromBeforeItsErasureLeavesTheMarkBehind() throws IOException {
         Path folder = CLUSTERS.directory("erased-backup");
         BackedUpNode node =
                 BackedUpNode.start(CLUSTERS, "erased", BackedUpNode.sections(folder, ""));
         node.put("acme", "k", "alive");
         TimelineId timeline =
                 new TimelineId("acme", node.awaitSaved("acme").getMark().getTimeline());
-        Files.createFile(
-                folder.resolve(new ErasureMark(timeline, Instant.now().getEpochSecond()).path()));
 
+        Files.createFile(
+                folder.resolve(
+                        new ErasureMark(timeline, Instant.now().getEpochSecond() - 60).path()));
         node.await(
                 "acme",
-                "the mark is reported",
-                found -> found.getMark().getConflict().contains("was erased"));
-        node.run("backup", "now", "--take-over").orThrow();
+                "another timeline is saved",
+                found ->
+                        found.getRestorable()
+                                && !found.getMark().getTimeline().equals(timeline.id()));
+        lattice("backup", "prune", "--from", folder, "--retention=1s", "--yes").orThrow();
 
         assertThat(restoreTo(CLUSTERS.directory("kept"), folder).orThrow().out())
                 .contains("restored tenant acme at revision 2");

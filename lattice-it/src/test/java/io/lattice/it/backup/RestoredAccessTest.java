@@ -174,7 +174,7 @@ class RestoredAccessTest {
                     .doesNotContain("stolen", "renewed", "acme");
             assertThat(operator.etcdctl("get key").out()).contains("public");
             assertThat(stolen.etcdctl("get key").err()).contains("is revoked");
-            assertThat(renewed.etcdctl("get key").err()).contains("is revoked");
+            assertThat(renewed.etcdctl("get key").err()).contains("only in the backup");
         }
         administer("tenant create acme --identity=renewed");
         renewed.etcdctl("put key secret").orThrow();

@@ -14,6 +14,7 @@ class RecoveryCoverageTest {
                     "drill.md",
                     "free-space.md",
                     "lost-majority.md",
+                    "recover.md",
                     "replace-a-disk.md",
                     "restore.md",
                     "standby.md",

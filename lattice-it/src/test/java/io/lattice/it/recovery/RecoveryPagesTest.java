@@ -33,13 +33,13 @@ class RecoveryPagesTest {
     private static final String DRILL = "drill.md#Steps";
     private static final String END_ALARM = "free-space.md#End the NOSPACE alarm";
     private static final String AUTO_COMPACT = "free-space.md#Compact the history automatically";
-    private static final String FIND_GROUP = "lost-majority.md#Find the group";
+    private static final String RECOVER = "recover.md#Recover";
     private static final String FORCE_GROUP = "lost-majority.md#Force the group";
     private static final String RESTORE_GROUP = "lost-majority.md#Restore the group";
     private static final String GIVE_UP_GROUP = "lost-majority.md#Give up the group";
     private static final String REBUILD_CATALOG = "lost-majority.md#If the catalog has gone back";
     private static final String VERIFY = "lost-majority.md#Verify";
-    private static final String BEFORE_DISK = "replace-a-disk.md#Before you begin";
+
     private static final String REPLACE_DISK = "replace-a-disk.md#Steps";
     private static final String VERIFY_DISK = "replace-a-disk.md#Verify";
     private static final String RESTORE_CLUSTER = "restore.md#Restore a cluster";
@@ -228,26 +228,26 @@ class RecoveryPagesTest {
     }
 
     @Test
-    @Follows({BEFORE_DISK, REPLACE_DISK, VERIFY_DISK})
+    @Follows({REPLACE_DISK, VERIFY_DISK})
     void replacingADiskWorksInEitherGroup() {
         for (Host host : List.of(site.g1.getLast(), site.g2.getLast())) {
-            String shell = manual.open(BEFORE_DISK).next("export") + "\n";
+
             Manual.Section steps = manual.open(REPLACE_DISK);
             host.run(steps.next(Host.STOP));
             site.write();
-            assertThat(host.refused(shell + steps.next("lattice status")))
+            assertThat(host.refused(steps.next("lattice status")))
                     .contains("Node " + host.name(), "replace-a-disk.md");
             host.run(steps.next("mv"));
             host.run(steps.next("install"));
             host.run(steps.next(Host.START));
-            host.untilHealthy(shell + manual.open(VERIFY_DISK).next("lattice status"));
+            host.untilHealthy(manual.open(VERIFY_DISK).next("lattice status"));
         }
         site.check(first);
         checkStandbyFollows();
     }
 
     @Test
-    @Follows({FIND_GROUP, FORCE_GROUP, VERIFY, START_OVER})
+    @Follows({RECOVER, FORCE_GROUP, VERIFY, START_OVER})
     void forcingTheSecondGroupLeavesTheFirstServing() {
         force("g2", site.g2, site.shop, first);
 
@@ -275,22 +275,18 @@ class RecoveryPagesTest {
         // A linearizable read proves that the survivor has all writes.
         site.check(kept.alone());
         Host.takeDown(others);
-        assertThat(
-                        first.until(
-                                manual.open(FIND_GROUP).next("lattice status"),
-                                "Group " + name + " has no leader"))
-                .contains("lost-majority.md");
+        assertThat(first.until("lattice status", "Group " + name + " has no leader"))
+                .contains("lattice recover");
+        kept.until(
+                manual.open(RECOVER).next("lattice recover"),
+                "Force group %s from the copy on %s".formatted(name, kept.name()));
 
         Manual.Section steps = manual.open(FORCE_GROUP);
-        kept.run(steps.next("applied_index").replace("g2", name));
-        onEach(others, steps.next(Host.STOP));
-        onEach(others, steps.next("mv"));
-        assertThat(
-                        kept.keepRunning(steps.next("--force-new-cluster"), Host.READY)
-                                .terminate(Host.LIMIT))
-                .isZero();
+        onEach(group, steps.next(Host.STOP));
+        assertThat(kept.run(steps.next("lattice force"))).contains("only voter of group " + name);
         neighbour.write(neighbourHost.alone());
-        onEach(group, steps.next(Host.START));
+        onEach(others, steps.next("mv"));
+        others.forEach(Host::awaitReady);
     }
 
     @Test
@@ -404,7 +400,7 @@ class RecoveryPagesTest {
     void givingUpAGroupRestoresItsTenantsUnderTheirNames() {
         first.run("lattice backup now");
         Host.loseDisks(site.g2);
-        first.until(manual.open(FIND_GROUP).next("lattice status"), "lost-majority.md");
+        first.until(manual.open(RECOVER).next("lattice recover"), "Give group g2 up");
 
         Manual.Section steps = manual.open(GIVE_UP_GROUP);
         assertThat(first.run(steps.next("--lost"))).contains("acme");

@@ -3,6 +3,7 @@ package io.lattice.raft.member;
 import com.google.common.net.HostAndPort;
 import io.lattice.raft.write.Durability;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.storage.FileTrees;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -128,6 +129,12 @@ public record GroupSettings(
         return id.equals(node.clusterId())
                 ? new RestoredState(node.dataDirectory(), store)
                 : RestoredState.ofFurtherGroup(node.dataDirectory(), name, store);
+    }
+
+    /// Returns whether a node has a store or a restored state of the group.
+    public boolean hasStateOn(NodeSettings node) {
+        return FileTrees.existsUnchecked(storeDirectory(node.dataDirectory()))
+                || restoredState(node).isWaiting();
     }
 
     /// Returns the directory of the group's store within a node's data directory.

@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
@@ -60,11 +61,14 @@ public record LoneCluster(
 
     private static final long PAUSE_MS = 500;
 
-    /// Forces the new cluster.
+    /// Forces the new cluster, and returns the names of the forced groups.
     ///
     /// @param beforeChanges runs when all checks have passed
     /// @throws DirectoryException if another node is running with a group that would be forced
-    public void make(StoreOptions options, CheckedRunnable<IOException> beforeChanges)
+    public List<String> make(
+            StoreOptions options,
+            IntToLongFunction bumps,
+            CheckedRunnable<IOException> beforeChanges)
             throws IOException, InterruptedException {
         try (RaftIdentity former = RaftIdentity.open(settings)) {
             List<GroupSettings> forced = forcedGroups(former.raftId());
@@ -73,12 +77,17 @@ public record LoneCluster(
                 if (FileTrees.exists(store(group))) {
                     copyState(group, former, options);
                 }
-                detachFromEtcd(group.restoredState(settings), options);
+                RestoredState state = group.restoredState(settings);
+                detachFromEtcd(state, options);
+                if (state.isWaiting()) {
+                    RestoredState.raise(state.database(), options, bumps);
+                }
             }
             for (GroupSettings group : groups) {
                 putAside(group);
             }
             RaftIdentity.renew(settings, forced.stream().map(GroupSettings::id).toList());
+            return forced.stream().map(GroupSettings::name).sorted().toList();
         }
     }
 
@@ -96,21 +105,17 @@ public record LoneCluster(
         return group.storeDirectory(settings.dataDirectory());
     }
 
-    private boolean hasData(GroupSettings group) {
-        return FileTrees.existsUnchecked(store(group)) || group.restoredState(settings).isWaiting();
-    }
-
     /// Returns the groups that no other running node has; there is at least one. A node that has
     /// data does not found an empty group to replace a group of which it never had data.
     private List<GroupSettings> forcedGroups(String self) throws InterruptedException {
         Map<GroupSettings, Map<String, ProbeReply>> running = runningMembers(self);
-        boolean empty = groups.stream().noneMatch(this::hasData);
+        boolean empty = groups.stream().noneMatch(group -> group.hasStateOn(settings));
         List<GroupSettings> lost = new ArrayList<>();
         TreeSet<String> all = new TreeSet<>();
         TreeSet<String> leaderless = new TreeSet<>();
         running.forEach((group, members) -> {
             all.addAll(members.keySet());
-            if (members.isEmpty() && (empty || hasData(group))) {
+            if (members.isEmpty() && (empty || group.hasStateOn(settings))) {
                 lost.add(group);
             } else if (members.values().stream().noneMatch(it -> it.getEnd().getLeads() > 0)) {
                 leaderless.addAll(members.keySet());

@@ -6,7 +6,7 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
-import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param withheld tests whether a group's copy of a tenant may have been superseded
 public record TenantDirectory(
         Supplier<Tenants> tenants,
-        Function<String, @Nullable GroupHandle> groups,
+        Function<String, @Nullable GroupReplica> groups,
         BooleanSupplier hasCatalog,
         BiPredicate<String, Keyspace> withheld) {
 
@@ -54,7 +54,7 @@ public record TenantDirectory(
         Tenants seen = tenants.get();
         List<HostedTenant> hosted = new ArrayList<>();
         for (Tenant tenant : all()) {
-            GroupHandle group = groups.apply(tenant.group());
+            GroupReplica group = groups.apply(tenant.group());
             if (group != null
                     && tenant.route().leadsTo(group.keyspace(tenant.keyspace()))
                     && !withheld.test(tenant.group(), group.keyspace(tenant.keyspace()))) {
@@ -89,7 +89,7 @@ public record TenantDirectory(
     /// @throws io.grpc.StatusRuntimeException if there is no such tenant, or it is on other nodes
     public HostedTenant hosted(String name) {
         Tenant tenant = named(name);
-        GroupHandle group = groups.apply(tenant.group());
+        GroupReplica group = groups.apply(tenant.group());
         if (group == null || !tenant.route().leadsTo(group.keyspace(tenant.keyspace()))) {
             throw tenant.elsewhere().asRuntimeException();
         }

@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import com.google.common.collect.Lists;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.cp.manifest.StandaloneManifest;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,6 +104,25 @@ public final class AgreedManifest implements ManifestSource {
 
     private static Predicate<Manifest.Replica> isOf(LatticeConfig config) {
         return replica -> replica.nodeId().equals(config.cluster().nodeId());
+    }
+
+    /// Gives the members their configured addresses if this node has moved. Otherwise the recorded ones stay, because
+    /// `etcdctl member update` may have outdated the configuration.
+    public static Manifest.Group readdressed(LatticeConfig config, Manifest.Group members) {
+        Map<String, Manifest.Replica> configured =
+                TenantMapping.standalone(config).current().nodes();
+        String nodeId = config.cluster().nodeId();
+        Manifest.Replica self =
+                new Manifest.Replica(nodeId, config.cluster().raftAddress().toString());
+        if (members.members().contains(self)) {
+            return members;
+        }
+        configured.put(nodeId, self);
+        UnaryOperator<List<Manifest.Replica>> moved =
+                nodes ->
+                        Lists.transform(
+                                nodes, node -> configured.getOrDefault(node.nodeId(), node));
+        return new Manifest.Group(moved.apply(members.voters()), moved.apply(members.listeners()));
     }
 
     /// Replaces the recorded members, if there are any, before the node starts a fresh Raft log.

@@ -1,11 +1,14 @@
 package io.lattice.server.catalog;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.lattice.proto.peer.CatalogCopy;
 import io.lattice.proto.peer.CatalogHistory;
 import io.lattice.raft.ClusterLife;
 import io.lattice.statemachine.keyspace.Revision;
+import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// Compares catalogs by their histories, which count the changes of each life. Revisions do not
@@ -17,7 +20,7 @@ final class CatalogHistories {
     /// Counts the edits of restores, whose clusters have no life yet.
     static final String RESTORE = "restore";
 
-    /// Precedes the id of a life in the count of the edit that has stored its [SavedAccess].
+    /// Precedes a point of the backup in the count of the edit that has stored its access.
     static final String SAVED_ACCESS = "access-";
 
     private CatalogHistories() {}
@@ -57,7 +60,8 @@ final class CatalogHistories {
     static boolean supersedes(CatalogCopy later, CatalogCopy earlier) {
         Map<String, Long> all = of(earlier).getChangesMap();
         Map<String, Long> made =
-                Maps.filterKeys(all, key -> !key.equals(RESTORE) && !key.startsWith(SAVED_ACCESS));
+                Maps.filterEntries(
+                        all, entry -> entry.getValue() > 0 && isOfAdministrators(entry.getKey()));
         if (made.isEmpty()) {
             return earlier.getDocumentsCount() == 0
                     || (!all.isEmpty() && !all.containsKey(RESTORE));
@@ -82,12 +86,32 @@ final class CatalogHistories {
 
     /// Returns whether one catalog has all changes of another.
     static boolean contains(CatalogCopy one, CatalogCopy other) {
-        return union(of(one), of(other)).equals(of(one));
+        return of(other).getChangesMap().entrySet().stream()
+                .allMatch(entry ->
+                        entry.getValue() <= of(one).getChangesOrDefault(entry.getKey(), 0));
     }
 
-    /// Returns how often a life has changed a catalog.
-    static long changesOf(String life, CatalogCopy copy) {
-        return of(copy).getChangesOrDefault(life, 0)
-                + of(copy).getChangesOrDefault(SAVED_ACCESS + life, 0);
+    /// Returns whether two catalogs name a common life.
+    static boolean areRelated(CatalogCopy one, CatalogCopy other) {
+        return !Collections.disjoint(lives(one), lives(other));
+    }
+
+    /// Returns a history that also names the lives of a catalog, without any of their changes.
+    static CatalogHistory relatedTo(CatalogCopy other, CatalogHistory history) {
+        return union(
+                history,
+                CatalogHistory.newBuilder()
+                        .putAllChanges(Maps.asMap(lives(other), _ -> 0L))
+                        .build());
+    }
+
+    private static Set<String> lives(CatalogCopy copy) {
+        return Sets.filter(
+                of(copy).getChangesMap().keySet(),
+                key -> !key.isEmpty() && isOfAdministrators(key));
+    }
+
+    private static boolean isOfAdministrators(String key) {
+        return !key.equals(RESTORE) && !key.startsWith(SAVED_ACCESS);
     }
 }

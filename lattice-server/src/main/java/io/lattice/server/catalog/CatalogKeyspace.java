@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
@@ -25,6 +26,7 @@ import io.lattice.proto.peer.ReadCatalogRequest;
 import io.lattice.proto.peer.WriteCatalogReply;
 import io.lattice.proto.peer.WriteCatalogRequest;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.txn.Outcome;
@@ -72,7 +74,7 @@ final class CatalogKeyspace {
     }
 
     /// Returns the catalog as a member has it, without the documents if the caller knows them.
-    static CatalogCopy.Builder stored(GroupHandle group, ReadCatalogRequest known) {
+    static CatalogCopy.Builder stored(GroupReplica group, ReadCatalogRequest known) {
         try (ReadView view = group.store().view()) {
             return stored(view, known);
         }
@@ -142,19 +144,28 @@ final class CatalogKeyspace {
         return write(request, history, deadline);
     }
 
+    /// Returns the request that changes a copy's revision of the catalog.
+    static WriteCatalogRequest request(CatalogCopy copy, ManifestDifference change) {
+        return WriteCatalogRequest.newBuilder()
+                .setRevision(copy.getRevision())
+                .putAllPut(change.put())
+                .addAllDeleted(change.deleted())
+                .build();
+    }
+
     /// Stores a change that follows a history.
     WriteCatalogReply write(WriteCatalogRequest request, CatalogHistory history, Deadline deadline)
             throws InterruptedException {
         return store(
                 service.member(StandaloneManifest.GROUP),
                 request,
-                CatalogHistories.changedBy(life.current().getId(), history),
+                CatalogHistories.changedBy(life.current().getId(), manifests.withBinding(history)),
                 deadline);
     }
 
     /// Stores a change together with the history that includes it.
     static WriteCatalogReply store(
-            GroupHandle group,
+            GroupReplica group,
             WriteCatalogRequest request,
             CatalogHistory history,
             Deadline deadline)

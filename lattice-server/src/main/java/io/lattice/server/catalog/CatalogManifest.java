@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.lattice.cp.document.CatalogDocuments;
 import io.lattice.cp.document.DocumentDraft;
@@ -11,7 +12,10 @@ import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.CatalogCopy;
+import io.lattice.proto.peer.CatalogHistory;
 import io.lattice.proto.peer.ReadCatalogRequest;
+import io.lattice.server.catalog.SavedAccessLoader.Binding;
+import io.lattice.server.recovery.LaterAccess;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,11 +45,14 @@ public final class CatalogManifest implements ManifestSource {
     private final String defaultTenant;
     private final Map<String, Manifest.Tenant> configured;
 
+    /// The addresses of `cluster.join`.
+    private final List<Manifest.Replica> contacts;
+
     /// Whether this node belongs to the first group, and so knows its members best.
     private final boolean founder;
 
     private volatile Held held;
-    private volatile @Nullable SavedAccess savedAccess;
+    private volatile @Nullable Binding binding;
     private volatile Consumer<Manifest> follower = _ -> {};
 
     /// Whether the file is kept up to date. Guarded by this.
@@ -83,6 +90,7 @@ public final class CatalogManifest implements ManifestSource {
         this.founder = founder;
         CatalogCopy copy = file.read();
         Manifest.Group first = Objects.requireNonNull(configured.groups().get(FIRST));
+        this.contacts = founder ? List.of() : first.voters();
         this.saving = founder || copy != null;
         if (copy == null) {
             copy = CatalogCopy.newBuilder().setRevision(Revision.EMPTY).build();
@@ -109,7 +117,7 @@ public final class CatalogManifest implements ManifestSource {
 
     private Manifest manifest(
             CatalogCopy copy, CatalogDocuments documents, Map<String, Manifest.Group> implied) {
-        boolean unrestricted = rivals.isEmpty() && !isBound(copy);
+        boolean unrestricted = rivals.isEmpty() && bindingOf(copy) == null;
         if (unrestricted && copy.getDocumentsCount() == 0) {
             return new Manifest(configured, implied);
         }
@@ -161,6 +169,12 @@ public final class CatalogManifest implements ManifestSource {
         return held.manifest;
     }
 
+    /// Returns the addresses of `cluster.join` that are not those of known members of the first group.
+    List<Manifest.Replica> newContacts() {
+        List<String> known = Lists.transform(held.first.members(), Manifest.Replica::raftAddress);
+        return contacts.stream().filter(contact -> !known.contains(contact.raftAddress())).toList();
+    }
+
     /// Returns whether the catalog was ever changed.
     public boolean hasCatalog() {
         return held.copy.getDocumentsCount() > 0;
@@ -184,29 +198,39 @@ public final class CatalogManifest implements ManifestSource {
     /// Returns those documents without the access that the backup refuses.
     DocumentDraft boundDraft(CatalogCopy copy, CatalogDocuments documents) {
         DocumentDraft draft = draft(documents);
-        SavedAccess saved = savedAccess;
-        if (saved != null && saved.binds(copy)) {
-            saved.restrict(copy, draft, draft(saved.documents()), defaultTenant);
+        Binding bound = bindingOf(copy);
+        if (bound != null) {
+            bound.access().restrict(draft, draft(bound.access().documents()), defaultTenant);
         }
         return draft;
     }
 
     /// Applies the backup's revocations to the draft of a node's copy, which may be older than the backup too.
     void revokeSavedAfter(CatalogCopy copy, DocumentDraft draft) {
-        SavedAccess access = savedAccess;
-        if (access != null && !CatalogHistories.contains(copy, access.saved())) {
-            LaterAccess.revoke(draft, draft(access.documents()));
+        Binding bound = binding;
+        if (bound != null && !CatalogHistories.contains(copy, bound.saved())) {
+            LaterAccess.revoke(draft, draft(bound.access().documents()));
         }
     }
 
-    private boolean isBound(CatalogCopy copy) {
-        SavedAccess saved = savedAccess;
-        return saved != null && saved.binds(copy);
+    /// Returns the saved access that a copy has yet to take, or null.
+    @Nullable Binding bindingOf(CatalogCopy copy) {
+        Binding bound = binding;
+        return bound != null && bound.revision() == copy.getRevision() ? bound : null;
+    }
+
+    /// Adds to the history of the next change that it stores the saved access, if it does.
+    CatalogHistory withBinding(CatalogHistory history) {
+        Binding bound = bindingOf(held.copy);
+        return bound != null
+                ? CatalogHistories.changedBy(
+                        bound.point(), CatalogHistories.relatedTo(bound.saved(), history))
+                : history;
     }
 
     /// Applies the access of the backup's catalog from now on.
-    synchronized void bind(SavedAccess saved) {
-        savedAccess = saved;
+    synchronized void bind(Binding next) {
+        binding = next;
         publishAgain();
     }
 

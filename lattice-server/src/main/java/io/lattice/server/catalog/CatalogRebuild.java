@@ -13,7 +13,7 @@ import io.lattice.proto.admin.RebuildCatalogRequest;
 import io.lattice.proto.admin.RebuildCatalogResponse;
 import io.lattice.proto.peer.CatalogCopy;
 import io.lattice.proto.peer.ReadCatalogRequest;
-import io.lattice.proto.peer.WriteCatalogRequest;
+import io.lattice.server.recovery.LaterAccess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,14 +97,8 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
             throws InterruptedException {
         ManifestDifference change =
                 ManifestDifference.between(CatalogManifest.values(stored), result);
-        WriteCatalogRequest request =
-                WriteCatalogRequest.newBuilder()
-                        .setRevision(stored.getRevision())
-                        .putAllPut(change.put())
-                        .addAllDeleted(change.deleted())
-                        .build();
         return keyspace.write(
-                        request,
+                        CatalogKeyspace.request(stored, change),
                         sides.stream()
                                 .map(CatalogHistories::of)
                                 .reduce(CatalogHistories::union)

@@ -14,8 +14,13 @@ import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,11 +34,39 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
 
     static ControlPlaneManifests open(LatticeConfig config, TlsReloader certificates)
             throws IOException, InterruptedException {
-        CpAgent.Settings settings = settings(config);
+        return open(config, certificates, config.paths().dataDir(), ControlPlaneManifests::remind);
+    }
+
+    /// Returns the node's copy of the manifest, or else the control plane's, and changes none of the node's files.
+    static Manifest peek(LatticeConfig config, TlsReloader certificates, Path scratch)
+            throws IOException, InterruptedException {
+        Path cached = config.paths().dataDir().resolve("MANIFEST");
+        if (FileTrees.exists(cached)) {
+            Files.copy(cached, scratch.resolve("MANIFEST"));
+        }
+        Consumer<CpAgent> giveUp =
+                agent -> {
+                    throw new UncheckedIOException(
+                            new IOException("this node has no manifest: " + obstacle(agent)));
+                };
+        try (Manifests manifests = open(config, certificates, scratch, giveUp)) {
+            return manifests.source().current();
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    private static ControlPlaneManifests open(
+            LatticeConfig config,
+            TlsReloader certificates,
+            Path directory,
+            Consumer<CpAgent> waiting)
+            throws IOException, InterruptedException {
+        CpAgent.Settings settings = settings(config, directory);
         ClientTls tls = tls(config.controlPlane(), certificates);
         CpAgent agent = CpAgent.start(settings, client(config, settings, tls));
         try {
-            agent.awaitManifest(REMINDER, () -> remind(agent));
+            agent.awaitManifest(REMINDER, () -> waiting.accept(agent));
             return new ControlPlaneManifests(
                     agent,
                     new ControlPlaneCatalog(
@@ -44,12 +77,12 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
         }
     }
 
-    private static CpAgent.Settings settings(LatticeConfig config) {
+    private static CpAgent.Settings settings(LatticeConfig config, Path directory) {
         LatticeConfig.ControlPlane controlPlane = config.controlPlane();
         return new CpAgent.Settings(
                 new CacheLimits(controlPlane.cacheTtl(), controlPlane.cacheGrace()),
                 TenantMapping.defaults(config),
-                config.paths().dataDir());
+                directory);
     }
 
     private static ControlPlaneClient client(
@@ -77,15 +110,17 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
     }
 
     private static void remind(CpAgent agent) {
+        LOG.warn("waiting for a manifest, since there is none on the disk: {}", obstacle(agent));
+    }
+
+    private static String obstacle(CpAgent agent) {
         String outage = agent.outage();
         RefusedManifest refused = agent.refused();
-        LOG.warn(
-                "waiting for a manifest, since there is none on the disk: {}",
-                outage != null
-                        ? outage
-                        : refused != null
-                                ? "the control plane's is refused: " + refused.describe()
-                                : "the control plane has none");
+        return outage != null
+                ? outage
+                : refused != null
+                        ? "the control plane's is refused: " + refused.describe()
+                        : "the control plane has none";
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,17 @@ public sealed interface Manifests extends AutoCloseable
         return switch (config.controlPlane().mode()) {
             case STANDALONE -> OwnManifests.open(config);
             case CLUSTOR -> ControlPlaneManifests.open(config, certificates);
+        };
+    }
+
+    /// Returns the manifest of a node that may be stopped, and changes none of its files.
+    ///
+    /// @param scratch a directory for temporary files
+    static Manifest peek(LatticeConfig config, TlsReloader certificates, Path scratch)
+            throws IOException, InterruptedException {
+        return switch (config.controlPlane().mode()) {
+            case STANDALONE -> OwnManifests.ofSurvivor(config);
+            case CLUSTOR -> ControlPlaneManifests.peek(config, certificates, scratch);
         };
     }
 

@@ -306,8 +306,7 @@ public final class OwnCatalog implements FollowedCatalog {
         reading.lockInterruptibly();
         try {
             Duration left = timeout.minusNanos(System.nanoTime() - asked);
-            CatalogCopy response =
-                    groups.call(FIRST, GroupsGrpc.getReadCatalogMethod(), manifest.request(), left);
+            CatalogCopy response = ask(left);
             requireNoStranger(response.getLife());
             if (!manifest.accept(response)) {
                 disputes.raise(response);
@@ -322,6 +321,25 @@ public final class OwnCatalog implements FollowedCatalog {
             throw unreadable(e);
         } finally {
             reading.unlock();
+        }
+    }
+
+    /// Asks the first group. If all its members have moved, only `cluster.join` knows where it is.
+    private CatalogCopy ask(Duration timeout) throws InterruptedException {
+        try {
+            return groups.call(
+                    FIRST, GroupsGrpc.getReadCatalogMethod(), manifest.request(), timeout);
+        } catch (StatusRuntimeException e) {
+            return groups
+                    .callAll(
+                            manifest.newContacts(),
+                            GroupsGrpc.getReadCatalogMethod(),
+                            manifest.request(),
+                            CallOptions.DEFAULT.withDeadline(Blocking.deadline(POLL_PAUSE)))
+                    .values()
+                    .stream()
+                    .findAny()
+                    .orElseThrow(() -> e);
         }
     }
 
@@ -378,12 +396,7 @@ public final class OwnCatalog implements FollowedCatalog {
         @Override
         public boolean replaceBy(ManifestDocuments edited) throws InterruptedException {
             ManifestDifference change = edited.draft().since(held.documents().draft());
-            WriteCatalogRequest request =
-                    WriteCatalogRequest.newBuilder()
-                            .setRevision(held.copy().getRevision())
-                            .putAllPut(change.put())
-                            .addAllDeleted(change.deleted())
-                            .build();
+            WriteCatalogRequest request = CatalogKeyspace.request(held.copy(), change);
             return groups.call(FIRST, GroupsGrpc.getWriteCatalogMethod(), request, TIMEOUT)
                     .getWritten();
         }

@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.lattice.cp.document.CatalogDocuments;
 import io.lattice.cp.document.DocumentDraft;
@@ -7,11 +8,13 @@ import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.Revocations;
 import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.proto.peer.CatalogCopy;
 import io.lattice.proto.peer.CatalogHistory;
 import io.lattice.proto.peer.ReadCatalogRequest;
+import io.lattice.server.recovery.LaterAccess;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.HistoryWriter;
@@ -23,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +65,38 @@ public final class RestoredCatalog {
         return draft.tenants().get(name);
     }
 
+    /// Returns whether the catalog defines the tenants, and has none of a name.
+    public boolean lacks(String name) {
+        return !draft.tenants().isEmpty() && tenant(name) == null;
+    }
+
+    /// Returns the documents of the groups after the first, by name.
+    public Map<String, GroupDocument> groups() {
+        return draft.groups();
+    }
+
+    /// Returns the identities that an administrator has revoked.
+    public Set<String> revoked() {
+        return Revocations.outright(draft.access());
+    }
+
     /// Applies the revocations and suspensions of the backup's newest catalog, and describes them.
     public List<String> keepAccessOf(RestoredCatalog newest) {
+        if (documents.isEmpty()) {
+            // The configuration defined the tenants then, and may still list revoked identities.
+            Maps.filterValues(newest.draft.tenants(), tenant -> tenant.getId().isEmpty())
+                    .forEach((name, tenant) ->
+                            draft.tenants()
+                                    .put(
+                                            name,
+                                            tenant.toBuilder()
+                                                    .setGroup(StandaloneManifest.GROUP)
+                                                    .clearErasing()
+                                                    .clearSince()
+                                                    .clearMoveTo()
+                                                    .clearMoveEpoch()
+                                                    .build()));
+        }
         LaterAccess.restrict(draft, newest.draft);
         List<String> report = new ArrayList<>();
         documents

@@ -6,6 +6,7 @@ import io.lattice.cp.document.CatalogDocuments;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.CatalogCopy;
+import io.lattice.server.recovery.LaterAccess;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

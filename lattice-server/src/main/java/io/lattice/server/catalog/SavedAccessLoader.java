@@ -1,78 +1,91 @@
 package io.lattice.server.catalog;
 
-import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.lattice.cp.document.CatalogDocuments;
 import io.lattice.cp.document.DocumentDraft;
-import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.peer.CatalogCopy;
 import io.lattice.proto.peer.CatalogHistory;
 import io.lattice.proto.peer.WriteCatalogRequest;
+import io.lattice.proto.store.BackupMark;
 import io.lattice.raft.ClusterLife;
-import io.lattice.raft.GroupHandle;
+import io.lattice.raft.GroupReplica;
 import io.lattice.server.placement.SavedTenants;
+import io.lattice.server.recovery.SavedAccess;
+import io.lattice.server.recovery.SavedCatalog;
+import io.lattice.server.recovery.SavedData;
+import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gives a first group that has begun empty or was forced the [SavedAccess] of its backup. The node applies that before
+/// Gives a first group that lacks changes of the catalog in its backup the [SavedAccess]. The node applies that before
 /// it serves clients. A virtual thread stores it in the catalog once the group has the feature level.
 public final class SavedAccessLoader implements AutoCloseable {
-
     private static final Logger LOG = LoggerFactory.getLogger(SavedAccessLoader.class);
-    private static final Duration READ_PAUSE = Duration.ofSeconds(5);
-    private static final Duration STORE_PAUSE = Duration.ofMillis(250);
+
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(5);
+    private static final Duration LEVEL_PAUSE = Duration.ofMillis(250);
     private static final Duration STORE_TIMEOUT = Duration.ofSeconds(5);
 
     private final CatalogManifest manifest;
     private final SavedTenants backup;
     private final ClusterLife life;
     private final Path scratch;
+
+    /// Whether the first group begins with a restored or forced state in this process.
+    private final boolean founding;
+
     private volatile @Nullable Thread thread;
 
-    /// Creates the loader, without reading the backup.
+    /// The saved access, as it applies on top of a catalog until that catalog's next change has stored it.
+    ///
+    /// @param saved the history of the saved catalog
+    /// @param point the key under which a history records that it has taken this access
+    /// @param revision the revision of the catalog that is bound
+    record Binding(SavedAccess access, CatalogCopy saved, String point, long revision) {}
+
+    /// The first group when the node started.
+    ///
+    /// @param newLife whether it is empty, forced or restored, and so belongs to whatever its location has
+    private record Start(Keyspace catalog, boolean empty, boolean newLife) {}
+
+    /// Creates the loader, without reading the backup. The node must not have opened its groups yet.
     public SavedAccessLoader(
             CatalogManifest manifest, SavedTenants backup, ClusterLife life, Path dataDirectory) {
         this.manifest = manifest;
         this.backup = backup;
         this.life = life;
         this.scratch = dataDirectory.resolve("saved-catalog.tmp");
+        this.founding = RestoredState.waitingIn(dataDirectory).isWaiting();
     }
 
-    /// Reads the backup if this node's member of the first group may know less.
+    /// Compares this node's member of the first group with the backup.
     ///
     /// @throws IOException if the group is empty, and the backup has a catalog that cannot be read
-    public void start(GroupHandle first) throws IOException {
-        List<Keyspace> keyspaces = ImmutableList.copyOf(first.store().keyspaces().all());
-        boolean empty = keyspaces.stream().allMatch(Keyspace::isUnused);
+    public void start(GroupReplica first) throws IOException {
+        Iterable<Keyspace> all = first.store().keyspaces().all();
+        boolean empty = Iterables.all(all, Keyspace::isUnused);
         boolean forced =
-                keyspaces.stream()
-                        .anyMatch(state -> state.backup().getSource().getForcedRevision() > 0);
-        if (!(empty || forced)
-                || CatalogHistories.changesOf(life.id(), manifest.held().copy()) > 0) {
-            return;
-        }
-        boolean exists = false;
+                Iterables.any(all, state -> state.backup().getSource().getForcedRevision() > 0);
+        Start start = new Start(catalogOf(first), empty, empty || forced || founding);
+        SavedData newest = null;
         try {
-            exists = backup.hasData(StandaloneManifest.CATALOG, "");
-            if (exists) {
-                SavedAccess saved = load(empty);
-                run(() -> store(first, saved));
-            }
+            newest = backup.newestCatalog("");
+            bind(start, start.catalog, newest);
+            run(() -> store(first));
         } catch (IOException e) {
-            if (exists && empty) {
+            if (newest != null && empty) {
                 throw new IOException(
                         "this cluster is empty, and cannot read whom the catalog in its backup refuses: %s. Mend that, restore the cluster, or change backup.to"
                                 .formatted(e.getMessage()),
@@ -81,7 +94,10 @@ public final class SavedAccessLoader implements AutoCloseable {
             LOG.warn(
                     "the revocations in the backup apply only once it can be read: {}",
                     e.getMessage());
-            run(() -> store(first, awaitLoad(empty)));
+            run(() -> {
+                awaitBinding(first, start);
+                store(first);
+            });
         }
     }
 
@@ -98,71 +114,119 @@ public final class SavedAccessLoader implements AutoCloseable {
                         });
     }
 
-    private SavedAccess awaitLoad(boolean empty) throws InterruptedException {
+    private void awaitBinding(GroupReplica first, Start start) throws InterruptedException {
         while (true) {
-            Thread.sleep(READ_PAUSE);
+            Thread.sleep(RETRY_PAUSE);
             try {
-                return load(empty);
+                Keyspace now = catalogOf(first);
+                String timeline = now.backup().getTimeline();
+                // The backup may have noticed older disks first, and have left their timeline.
+                boolean forked =
+                        !now.backup().getConflict().isEmpty()
+                                && !timeline.equals(start.catalog.backup().getTimeline());
+                bind(
+                        start,
+                        forked ? start.catalog : now,
+                        backup.newestCatalog(forked ? timeline : ""));
+                return;
             } catch (IOException e) {
                 LOG.debug("the catalog in the backup is read again", e);
             }
         }
     }
 
-    private SavedAccess load(boolean empty) throws IOException {
-        Map<String, ByteString> keys = new HashMap<>(backup.catalog(scratch));
-        ByteString history = keys.remove(CatalogKeyspace.CHANGED.toStringUtf8());
-        CatalogCopy copy =
-                CatalogCopy.newBuilder()
-                        .setHistory(
-                                CatalogHistory.parseFrom(
-                                        Objects.requireNonNullElse(history, ByteString.EMPTY)))
-                        .build();
+    private static Keyspace catalogOf(GroupReplica first) {
+        return first.keyspace(StandaloneManifest.CATALOG_KEYSPACE);
+    }
+
+    private void bind(Start start, Keyspace state, @Nullable SavedData newest) throws IOException {
         CatalogCopy own = manifest.held().copy();
-        SavedAccess saved =
-                new SavedAccess(
-                        copy,
-                        CatalogDocuments.empty(StandaloneManifest.GROUP).replacedBy(keys),
-                        life.id(),
-                        CatalogHistories.changesOf(life.id(), own),
-                        empty);
-        if (saved.binds(own)) {
-            LOG.warn(
-                    "the backup has a newer catalog, whose administrators and revocations apply; see `lattice cluster access`");
-            manifest.bind(saved);
+
+        BackupMark mark = state.backup();
+        if (newest == null
+                || (newest.isKnownTo(state) && !newest.hasGrownSince(mark.getSource()))) {
+            return;
         }
-        return saved;
+        String point =
+                CatalogHistories.SAVED_ACCESS
+                        + newest.timeline().id()
+                        + "-"
+                        + newest.last().revision();
+        if (CatalogHistories.of(own).containsChanges(point)) {
+            return;
+        }
+        // Unlike a force or a restore, older disks still have a timeline of their own.
+        boolean olderDisks = !mark.getTimeline().isEmpty();
+        SavedCatalog read =
+                backup.readCatalog(newest, olderDisks ? state.revision() : Long.MAX_VALUE, scratch);
+        Map<String, ByteString> keys = new HashMap<>(read.keys());
+        CatalogCopy saved = history(keys.remove(CatalogKeyspace.CHANGED.toStringUtf8()), newest);
+        boolean sameTimeline = mark.getTimeline().equals(newest.timeline().id());
+        boolean related =
+                start.newLife
+                        || sameTimeline
+                        || CatalogHistories.of(saved).containsChanges(life.id())
+                        || CatalogHistories.areRelated(own, saved);
+        // Older disks count their own changes again, but a store that is replaying its log is only
+        // behind the node's copy.
+        boolean comparable = !olderDisks || own.getRevision() > state.revision();
+        if (!related || (comparable && CatalogHistories.contains(own, saved))) {
+            return;
+        }
+        // Another timeline may be a drill's, which must not give this cluster its certificates.
+        boolean earlier =
+                olderDisks
+                        ? sameTimeline
+                                && state.revision() == mark.getRevision()
+                                && CatalogHistories.contains(saved, own)
+                        : CatalogHistories.supersedes(saved, own);
+        SavedAccess.Relation ifEarlier =
+                start.empty ? SavedAccess.Relation.EMPTY : SavedAccess.Relation.EARLIER;
+        SavedAccess access =
+                new SavedAccess(
+                        CatalogDocuments.empty(StandaloneManifest.GROUP).replacedBy(keys),
+                        earlier ? ifEarlier : SavedAccess.Relation.DIVERGED,
+                        olderDisks ? read.erasedTenants() : Map.of());
+        LOG.warn(
+                "the backup has a newer catalog, whose administrators and revocations apply; see `lattice cluster access`");
+        manifest.bind(new Binding(access, saved, point, own.getRevision()));
+    }
+
+    /// Version 0.3.0 stores no history, so the revision stands in for it.
+    private static CatalogCopy history(@Nullable ByteString stored, SavedData newest)
+            throws IOException {
+        CatalogCopy.Builder copy = CatalogCopy.newBuilder().setRevision(newest.last().revision());
+        return stored == null || stored.isEmpty()
+                ? copy.build()
+                : copy.setHistory(CatalogHistory.parseFrom(stored)).build();
     }
 
     /// While a surviving node disputes the catalog, the storing is left to `lattice catalog rebuild`.
-    private void store(GroupHandle first, SavedAccess saved) throws InterruptedException {
-        if (!saved.documents().draft().groups().isEmpty()) {
-            // Such a node gets the time for its next poll.
-            Thread.sleep(READ_PAUSE);
-        }
-        for (CatalogManifest.Held held = manifest.held();
-                saved.binds(held.copy());
-                held = manifest.held()) {
+    private void store(GroupReplica first) throws InterruptedException {
+        while (true) {
+            CatalogManifest.Held held = manifest.held();
+            Binding binding = manifest.bindingOf(held.copy());
+            if (binding == null) {
+                return;
+            }
             try {
                 if (first.has(FeatureLevel.IDENTITIES) && manifest.rivals().isEmpty()) {
+                    // If this change loses against another, that one ends the binding.
                     var _ =
                             CatalogKeyspace.store(
                                     first,
-                                    change(held, saved),
-                                    CatalogHistories.changedBy(
-                                            CatalogHistories.SAVED_ACCESS + saved.life(),
-                                            CatalogHistories.of(held.copy())),
+                                    change(held, binding.access),
+                                    manifest.withBinding(CatalogHistories.of(held.copy())),
                                     Blocking.deadline(STORE_TIMEOUT));
-                    // The node's copy follows within one poll.
-                    Thread.sleep(READ_PAUSE);
+                    return;
                 }
+                Thread.sleep(LEVEL_PAUSE);
             } catch (IOException | RuntimeException e) {
                 LOG.warn(
                         "the access of the backup's catalog applies, but is not stored yet: {}",
                         e.getMessage());
-                Thread.sleep(READ_PAUSE);
+                Thread.sleep(RETRY_PAUSE);
             }
-            Thread.sleep(STORE_PAUSE);
         }
     }
 
@@ -173,12 +237,7 @@ public final class SavedAccessLoader implements AutoCloseable {
             // The configuration goes on defining the tenants.
             draft.tenants().clear();
         }
-        ManifestDifference change = held.documents().changeTo(draft);
-        return WriteCatalogRequest.newBuilder()
-                .setRevision(held.copy().getRevision())
-                .putAllPut(change.put())
-                .addAllDeleted(change.deleted())
-                .build();
+        return CatalogKeyspace.request(held.copy(), held.documents().changeTo(draft));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.lattice.server.catalog;
 
 import com.google.common.collect.HashMultimap;
+import com.google.common.collect.Maps;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.Sets;
 import io.lattice.cp.manifest.AccessRules;
@@ -84,7 +85,8 @@ public final class SeenIdentities {
 
         listed.putAll(stored.firstTenants());
         listed.keySet().retainAll(tenants.keySet());
-        Map<String, String> first = new HashMap<>();
+        Map<String, String> first =
+                new HashMap<>(Maps.filterKeys(stored.firstTenants(), revoked::contains));
         tenants.asMap()
                 .forEach((identity, names) -> {
                     String known = listed.getOrDefault(identity, "");

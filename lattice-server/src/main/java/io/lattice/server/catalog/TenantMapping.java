@@ -44,8 +44,7 @@ final class TenantMapping {
                                                 tenant.compaction()))));
         // A node that joins knows only addresses of the first group, until it has the catalog.
         Stream<Manifest.Replica> asked =
-                config.cluster().join().stream()
-                        .map(it -> new Manifest.Replica("at " + it, it.toString()));
+                config.cluster().join().stream().map(it -> Manifest.Replica.at(it.toString()));
         return new StandaloneManifest(
                 entries,
                 Stream.concat(

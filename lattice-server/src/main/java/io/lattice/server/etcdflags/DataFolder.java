@@ -127,6 +127,12 @@ public final class DataFolder {
         return home(folder).resolve(STORE);
     }
 
+    /// Returns the data directory that has a given store.
+    public static Path ofStore(Path store) {
+        Path home = store.resolveSibling("");
+        return home.endsWith(MEMBER) ? home.resolveSibling("") : home;
+    }
+
     /// Returns the directory of the Raft log within the data directory.
     static Path log(Path folder) {
         return home(folder).resolve(LOG);

@@ -27,6 +27,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.NodeChannels;
 import io.lattice.raft.RaftHost;
+import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.BackupHandlers;
@@ -186,7 +187,13 @@ final class ClusterAccess implements AutoCloseable {
                 config.tenants().defaultTenant());
     }
 
-    private void addHandlers() {
+    private void addHandlers() throws IOException {
+        NodeSettings node = RaftMapping.node(config);
+        service.handle(
+                GroupsGrpc.getSurveyMethod(),
+                (_, _) ->
+                        NodeSurveys.ofRunning(
+                                config, node, manifests.source(), Objects.requireNonNull(groups)));
         GroupHandlers.addTo(service, this::isUncompared);
         followed.addTo(service);
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());

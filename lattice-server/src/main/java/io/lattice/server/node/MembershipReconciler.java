@@ -3,6 +3,7 @@ package io.lattice.server.node;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.server.catalog.AgreedManifest;
+import io.lattice.server.catalog.CatalogManifest;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -35,6 +36,11 @@ record MembershipReconciler(
         List<String> listeners = nodeIds(wanted.listeners());
         if (agreed == null || !group.isAgreed()) {
             if (fresh.getAsBoolean()) {
+                // Unlike `lattice node add`, an edit of a control plane is not checked against the
+                // nodes.
+                if (manifests instanceof CatalogManifest) {
+                    group.member().readdress(addresses(wanted));
+                }
                 group.member().reconcile(voters, listeners, true);
             }
         } else if (agreed.isAgreed()) {

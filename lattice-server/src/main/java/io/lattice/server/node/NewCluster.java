@@ -1,6 +1,7 @@
 package io.lattice.server.node;
 
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.security.TlsReloader;
 import io.lattice.raft.ForcedCluster;
 import io.lattice.raft.log.DirectoryException;
@@ -23,6 +24,12 @@ public final class NewCluster {
     /// @throws IOException if other members are running, or a directory cannot be used; the message
     ///     says what to do
     public static void force(LatticeConfig given) throws IOException, InterruptedException {
+        var _ = force(given, 0);
+    }
+
+    /// Does the same, raises each tenant's revision by `bump`, and returns the names of the forced groups.
+    public static List<String> force(LatticeConfig given, long bump)
+            throws IOException, InterruptedException {
         LatticeConfig config = LatticeNode.named(given);
         boolean standalone =
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE;
@@ -32,7 +39,7 @@ public final class NewCluster {
                             ? OwnManifests.ofSurvivor(config)
                             : ofControlPlane(config, certificates);
             List<Placement> placements = Placement.atLeastOne(config, manifest);
-            ForcedCluster.make(
+            return ForcedCluster.make(
                     RaftMapping.settings(
                             config,
                             placements,
@@ -40,11 +47,13 @@ public final class NewCluster {
                                     config.cluster(),
                                     RaftMapping.tls(config.cluster(), certificates))),
                     placements.stream().map(place -> RaftMapping.group(config, place)).toList(),
+                    keyspace -> keyspace == StandaloneManifest.CATALOG_KEYSPACE ? 0 : bump,
                     () -> {
                         for (Placement placement : placements) {
                             if (Placement.isAgreed(config, placement.group())) {
                                 AgreedManifest.beginLog(
-                                        config.paths().dataDir(), placement.members());
+                                        config.paths().dataDir(),
+                                        AgreedManifest.readdressed(config, placement.members()));
                             }
                         }
                     });

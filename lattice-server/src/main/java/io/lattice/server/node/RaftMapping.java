@@ -116,6 +116,17 @@ final class RaftMapping {
                         TlsMaterial.load(caller).isForServers());
     }
 
+    static NodeSettings node(LatticeConfig config) throws IOException {
+        LatticeConfig.Cluster cluster = config.cluster();
+        return new NodeSettings(
+                cluster.nodeId(),
+                cluster.name(),
+                Placement.clusterId(cluster.name()),
+                config.paths().dataDir(),
+                config.paths().walDir(),
+                NodeSettings.currentBoot());
+    }
+
     /// Returns the node-wide Raft settings.
     ///
     /// @param placements this node's group assignments
@@ -126,13 +137,7 @@ final class RaftMapping {
         LatticeConfig.Cluster cluster = config.cluster();
         LatticeConfig.Batching batching = config.batching();
         return new RaftSettings(
-                new NodeSettings(
-                        cluster.nodeId(),
-                        cluster.name(),
-                        Placement.clusterId(cluster.name()),
-                        config.paths().dataDir(),
-                        config.paths().walDir(),
-                        NodeSettings.currentBoot()),
+                node(config),
                 new RatisSettings(
                         // Only a single node in a cluster of its own has nobody to wait for.
                         !config.cluster().peers().isEmpty()

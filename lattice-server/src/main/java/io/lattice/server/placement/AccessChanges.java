@@ -1,5 +1,6 @@
 package io.lattice.server.placement;
 
+import com.google.common.collect.Sets;
 import io.grpc.Status;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
@@ -135,6 +136,7 @@ public final class AccessChanges {
         }
         return status.addAllAdministrators(new TreeSet<>(access.administrators()))
                 .addAllConfiguredAdministrators(new TreeSet<>(caller.rules().identities()))
-                .addAllRevoked(new TreeSet<>(access.revoked()));
+                .addAllRevoked(new TreeSet<>(Sets.difference(access.revoked(), access.reserved())))
+                .addAllReserved(new TreeSet<>(access.reserved()));
     }
 }

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Adds and removes nodes, and creates, changes and removes groups. The leaders of the groups then change their members to
 /// match the documents.
@@ -98,28 +99,83 @@ public final class NodeChanges {
                 .toList();
     }
 
-    /// Registers a node, unless it is known at that address.
+    /// Registers a node, or records the address to which it has moved. Only a moved node is known to be reachable.
     public NodeStatus add(AddNodeRequest request) throws InterruptedException {
         String id = request.getId();
         String address = request.getRaftAddress();
+        CatalogStore.Version before = catalog.read();
+        boolean moved = hasMoved(before, new Manifest.Replica(id, address));
         var _ =
                 catalog.change((draft, seen) -> {
                     SortedMap<String, Manifest.Replica> known = seen.manifest().nodes();
                     for (Manifest.Replica node : known.values()) {
-                        if (node.nodeId().equals(id)
-                                != node.raftAddress().equalsIgnoreCase(address)) {
+                        boolean sameId = node.nodeId().equals(id);
+                        if (sameId != node.raftAddress().equalsIgnoreCase(address)
+                                && !(sameId && moved)) {
                             throw ClusterCatalog.refusal(
                                     Status.ALREADY_EXISTS,
-                                    "found the node %s at %s; allowed an id and an address that no other node has"
+                                    "found the node %s at %s; allowed an id and an address that no other node has, or a node that now runs only at its new address. A member of g1 moves with `etcdctl member update`"
                                             .formatted(node.nodeId(), node.raftAddress()));
                         }
                     }
-                    if (!known.containsKey(id)) {
+                    if (moved) {
+                        readdress(draft, id, address);
+                    } else if (!known.containsKey(id)) {
                         draft.nodes()
                                 .put(id, NodeDocument.newBuilder().setRaftAddress(address).build());
                     }
                 });
-        return NodeStatus.newBuilder().setId(id).setRaftAddress(address).build();
+        return NodeStatus.newBuilder()
+                .setId(id)
+                .setRaftAddress(address)
+                .addAllGroups(groupsOf(before.manifest(), id))
+                .setReachable(moved)
+                .build();
+    }
+
+    /// Returns whether a known node responds at a new address, and no other process at a former one. A wrong address
+    /// could cost its groups their majorities, and a right one could be that of a copy.
+    private boolean hasMoved(CatalogStore.Version seen, Manifest.Replica node)
+            throws InterruptedException {
+        Manifest manifest = seen.manifest();
+        List<Manifest.Replica> former =
+                Stream.concat(
+                                manifest.registeredNodes().values().stream(),
+                                manifest.groups().values().stream()
+                                        .flatMap(group -> group.members().stream()))
+                        .filter(known ->
+                                known.nodeId().equals(node.nodeId())
+                                        && !known.raftAddress()
+                                                .equalsIgnoreCase(node.raftAddress()))
+                        .toList();
+        DocumentDraft tried = seen.draft();
+        readdress(tried, node.nodeId(), node.raftAddress());
+        // Only a cluster's own catalog implies g1, whose members agree on their addresses
+        // themselves.
+        if (former.isEmpty()
+                || tried.impliedGroups().isEmpty()
+                || (tried.equals(seen.draft()) && groupsOf(manifest, node.nodeId()).size() == 1)) {
+            return false;
+        }
+        var _ = ClusterCatalog.validated(tried);
+        NodeState now = groups.greetAt(node, ClusterCatalog.SURVEY_TIMEOUT);
+        return now != null
+                && greet(former).values().stream()
+                        .allMatch(other -> other.getProcess() == now.getProcess());
+    }
+
+    private static void readdress(DocumentDraft draft, String id, String address) {
+        draft.nodes()
+                .computeIfPresent(
+                        id, (_, node) -> node.toBuilder().setRaftAddress(address).build());
+        draft.groups()
+                .replaceAll((_, group) -> {
+                    GroupDocument.Builder changed = group.toBuilder();
+                    changed.getReplicasBuilderList().stream()
+                            .filter(replica -> replica.getNodeId().equals(id))
+                            .forEach(replica -> replica.setRaftAddress(address));
+                    return changed.build();
+                });
     }
 
     /// Takes the next step of removing a node.

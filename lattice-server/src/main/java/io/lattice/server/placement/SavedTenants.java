@@ -1,11 +1,12 @@
 package io.lattice.server.placement;
 
-import com.google.protobuf.ByteString;
+import io.lattice.server.recovery.SavedCatalog;
+import io.lattice.server.recovery.SavedData;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/// What the catalog needs from the backup. The methods block, and all but [#catalog] for a few seconds at most.
+/// What the catalog needs from the backup. The methods block, and all but [#readCatalog] for a few seconds at most.
 @FunctionalInterface
 public interface SavedTenants {
     /// Records that a tenant is erased, so that a restore does not bring it back.
@@ -19,10 +20,16 @@ public interface SavedTenants {
         return false;
     }
 
-    /// Returns the keys of the newest saved catalog, or none.
+    /// Returns the end of the newest saved catalog, or null if there is none.
     ///
-    /// @param scratch the path for a temporary file
-    default Map<String, ByteString> catalog(Path scratch) throws IOException {
-        return Map.of();
+    /// @param skipped the id of a timeline that does not count, or empty
+    default @Nullable SavedData newestCatalog(String skipped) throws IOException {
+        return null;
+    }
+
+    /// Reads that catalog; see [SavedCatalog#read].
+    default SavedCatalog readCatalog(SavedData newest, long since, Path scratch)
+            throws IOException {
+        throw new IOException("this node has no backup.to");
     }
 }

@@ -34,7 +34,11 @@ public final class StoreReplica implements GroupReplica, AutoCloseable {
     private record Entry(Command command, long second) {}
 
     public StoreReplica(Path directory, NodeClock clock) {
-        this.store = StoreDriver.create(directory).store();
+        this(StoreDriver.create(directory).store(), clock);
+    }
+
+    public StoreReplica(StateStore store, NodeClock clock) {
+        this.store = store;
         this.clock = clock;
     }
 
@@ -67,7 +71,7 @@ public final class StoreReplica implements GroupReplica, AutoCloseable {
     }
 
     private synchronized Outcome apply(Entry entry) {
-        logs.get(entry.command.getKeyspace()).add(entry);
+        logs.computeIfAbsent(entry.command.getKeyspace(), _ -> new ArrayList<>()).add(entry);
         CommandBatch.Builder batch = CommandBatch.newBuilder().setSecond(entry.second);
         batch.addProposalsBuilder().addCommands(entry.command);
         LogPosition position = new LogPosition(term, store.applied().index() + 1);

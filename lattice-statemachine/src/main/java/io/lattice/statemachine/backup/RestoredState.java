@@ -3,6 +3,7 @@ package io.lattice.statemachine.backup;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.KeyspaceRecords;
 import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.BlankChecksum;
 import io.lattice.statemachine.storage.Family;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntToLongFunction;
 import java.util.stream.Stream;
 
 /// Manages the on-disk store that a snapshot restore produces and that a new cluster starts from.
@@ -210,22 +212,42 @@ public final class RestoredState {
         }
     }
 
+    /// Raises the revisions in a store that is not open, and marks the history below them as compacted. It leaves out the
+    /// keyspaces that are unused, or are being imported or moved.
+    ///
+    /// @param bumps returns the amount for a keyspace, which may be 0
+    public static void raise(Path database, StoreOptions options, IntToLongFunction bumps)
+            throws IOException {
+        try (RocksStore store = RocksStore.open(database, options)) {
+            WriteBuffer buffer = store.newBuffer();
+            for (Keyspace keyspace : StoreMetadata.load(store).keyspaces().all()) {
+                if (keyspace.isServing()
+                        && !keyspace.isUnused()
+                        && !keyspace.residence().getMove().getRunning()) {
+                    KeyspaceRecords.write(
+                            buffer,
+                            keyspace,
+                            KeyspaceRestore.raised(keyspace, bumps.applyAsLong(keyspace.id())));
+                }
+            }
+            store.write(buffer);
+            store.flush();
+        }
+    }
+
     /// Returns a mark without a timeline that remembers from which backup the data descends, and how much of it the
     /// keyspace has.
     public static BackupMark descendantOf(Keyspace keyspace, int featureLevel) {
         BackupMark mark = keyspace.backup();
         BackupMark.Builder next = BackupMark.newBuilder().addAllSetbacks(mark.getSetbacksList());
         if (!mark.getTimeline().isEmpty()) {
+            boolean unmarked = keyspace.hasUnsavedChanges() || mark.getAttempts().getCount() > 0;
             next.getSourceBuilder()
                     .setTimeline(mark.getTimeline())
-                    .setKeyId(mark.getBase().getKeyId());
-            if (featureLevel >= FeatureLevel.KNOWN_AGES) {
-                boolean unmarked =
-                        keyspace.hasUnsavedChanges() || mark.getAttempts().getCount() > 0;
-                next.getSourceBuilder()
-                        .setForcedRevision(keyspace.revision())
-                        .setSequence(mark.getSequence() + (unmarked ? 1 : 0));
-            }
+                    .setKeyId(mark.getBase().getKeyId())
+                    .setSequence(mark.getSequence() + (unmarked ? 1 : 0))
+                    .setForcedRevision(
+                            featureLevel >= FeatureLevel.KNOWN_AGES ? keyspace.revision() : 0);
         } else if (mark.hasSource()) {
             next.setSource(mark.getSource());
         }
@@ -237,6 +259,18 @@ public final class RestoredState {
         return FileTrees.list(directory).stream()
                 .filter(entry -> isFolderOfRestore(String.valueOf(entry.getFileName())))
                 .sorted(Comparator.reverseOrder())
+                .toList();
+    }
+
+    /// Returns the names of the groups that a finished restore has left in a directory.
+    public static List<String> groupsIn(Path directory, String firstGroup) throws IOException {
+        return foldersIn(directory).stream()
+                .map(folder -> String.valueOf(folder.getFileName()))
+                .map(name ->
+                        name.equals(FOLDER)
+                                ? firstGroup
+                                : name.substring(
+                                        FOLDER.length() + 1, name.length() - GROUP_SUFFIX.length()))
                 .toList();
     }
 

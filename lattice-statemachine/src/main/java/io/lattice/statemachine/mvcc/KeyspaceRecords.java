@@ -14,12 +14,12 @@ import io.lattice.statemachine.storage.WriteBuffer;
 import java.util.Arrays;
 
 /// Stores and loads the components of a [Keyspace] as entries of the `meta` column family.
-final class KeyspaceRecords {
+public final class KeyspaceRecords {
 
     private KeyspaceRecords() {}
 
     /// Adds the differences between two states of a keyspace to a write batch.
-    static void write(WriteBuffer buffer, Keyspace before, Keyspace after) {
+    public static void write(WriteBuffer buffer, Keyspace before, Keyspace after) {
         int id = after.id();
         if (after.revision() != before.revision()) {
             putCounter(buffer, KeyCodec.revision(id), after.revision());

@@ -27,6 +27,11 @@ public record CommittedConfiguration(Path logFolder) {
         return logFolder.resolve("raft-meta.conf");
     }
 
+    /// Returns the configuration, or null if none is stored.
+    public @Nullable LogEntryProto read() throws IOException {
+        return read(file());
+    }
+
     /// Returns the configuration in a file, or null if none is stored.
     ///
     /// Versions up to 0.4.0 emptied the file if the disk was full, and ended before they had applied the entry. The log

@@ -4,10 +4,12 @@ import io.lattice.proto.command.CommandBatch;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -55,6 +57,36 @@ public final class OfflineState {
         FileTrees.delete(replayed);
         RestoredState.rewind(target, options, /* keepMembers= */ false);
         return end;
+    }
+
+    /// Applies a whole log to a state that is a temporary copy, and returns the resulting keyspaces.
+    ///
+    /// @throws io.lattice.statemachine.storage.DamagedFileException if a file of the state is damaged
+    public static Replayed replay(Path directory, LogReader log) throws IOException {
+        try (StateStore store =
+                openNewest(new CheckpointStorage(directory), StoreOptions.defaults())) {
+            store.verify(_ -> {});
+            log.read(entry -> apply(store, entry));
+            return new Replayed(store.applied(), store.keyspaces());
+        }
+    }
+
+    /// The state at the end of a log.
+    public record Replayed(LogPosition end, Keyspaces keyspaces) {}
+
+    /// Copies a folder, if it exists. The copy has symbolic links to RocksDB's tables, which never change.
+    public static void shadow(Path source, Path target) throws IOException {
+        Files.createDirectories(target);
+        for (Path entry : FileTrees.list(source)) {
+            Path copy = target.resolve(entry.getFileName());
+            if (FileTrees.isDirectory(entry)) {
+                shadow(entry, copy);
+            } else if (CheckpointStorage.Checkpoint.isImmutable(entry)) {
+                Files.createSymbolicLink(copy, entry.toAbsolutePath());
+            } else {
+                Files.copy(entry, copy);
+            }
+        }
     }
 
     private static StateStore openNewest(CheckpointStorage storage, StoreOptions options)

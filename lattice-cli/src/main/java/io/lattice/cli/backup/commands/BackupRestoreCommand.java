@@ -11,6 +11,7 @@ import io.lattice.cli.backup.restore.Standby;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.backup.restore.TenantRestore;
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.terminal.ClusterConnection;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cli.terminal.ProgressBar;
@@ -24,6 +25,7 @@ import io.lattice.server.node.LostCluster;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.backup.SnapshotFile;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +57,7 @@ import picocli.CommandLine.Spec;
 final class BackupRestoreCommand implements Callable<Integer> {
 
     private final Map<String, String> environment;
+    private long bump;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -137,15 +140,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     "With --data-dir: put all tenants into one group, for a drill or a cluster of another shape.")
     private boolean singleGroup;
 
-    @Option(
-            names = "--bump-revision",
-            paramLabel = "N",
-            description =
-                    "Raise the revision by this much, for clients that remember later ones. It needs --mark-compacted.")
-    private long bump;
-
-    @Option(names = "--mark-compacted", description = "Compact the history at the raised revision.")
-    private boolean markCompacted;
+    @Mixin private BumpOptions raising = new BumpOptions();
 
     @Mixin private SelectionOptions options = new SelectionOptions();
 
@@ -181,11 +176,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         if (Stream.of(dataDirectory, output, into).filter(Objects::nonNull).count() != 1) {
             throw misused("exactly one of --data-dir, --output and --into is needed");
         }
-        if (bump < 0 || markCompacted != bump > 0) {
-            throw misused(
-                    "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
-                            .formatted(bump, markCompacted));
-        }
+        bump = raising.amount();
         boolean withoutAccess =
                 output != null && skipped.equals(List.of(StandaloneManifest.CATALOG));
         if (dataDirectory == null
@@ -293,7 +284,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                 + ", so the file holds the data of a former owner of that name");
             }
             requireBump(bump, name, restore.revision(), saved.highestRevision(), "");
-            Map<String, String> carried = new HashMap<>(accessOf(archive, name, progress));
+            Map<String, String> carried = new HashMap<>(accessOf(archive, name));
             carried.putAll(DataOrigin.of(archive, saved, restore, progress).entries());
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
                 copy.save(file, carried, progress);
@@ -303,8 +294,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
 
     /// Returns what a tenant's snapshot carries of the newest catalog.
-    private Map<String, String> accessOf(Archive archive, String name, Progress progress)
-            throws IOException {
+    private Map<String, String> accessOf(Archive archive, String name) throws IOException {
         String catalog = StandaloneManifest.CATALOG;
         if (skipped.contains(catalog) || archive.tenant(catalog).isForeign()) {
             return Map.of();
@@ -317,13 +307,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
             if (TimelineRoster.lostTenants(archive.store(), present).contains(catalog)) {
                 throw new IOException(TimelineRoster.describe(List.of(catalog)));
             }
-            if (!present.contains(catalog)) {
-                return Map.of();
-            }
-            Restore newest = archive.plan(catalog, null, new RestoreTarget.Latest());
-            try (ScratchCopy copy = archive.copy(newest, newest.revision(), progress)) {
-                return new RestoredCatalog(copy.view()).snapshotAccess(name);
-            }
+            RestoredCatalog newest = archive.newestCatalog();
+            return newest == null ? Map.of() : newest.snapshotAccess(name);
         } catch (IOException e) {
             throw new IOException(
                     "%s. For a snapshot whose restore admits every certificate, add --skip-tenant %s"
@@ -345,12 +330,17 @@ final class BackupRestoreCommand implements Callable<Integer> {
     }
 
     static String describe(Restore restore, long bump) {
+        String raised = bump == 0 ? "" : ", raised to " + (restore.revision() + bump);
+        if (restore.revision() == Revision.EMPTY) {
+            return "restored tenant %s at revision %d (without keys%s)"
+                    .formatted(restore.timeline().tenant(), restore.revision(), raised);
+        }
         return "restored tenant %s at revision %d (saved %s%s)"
                 .formatted(
                         restore.timeline().tenant(),
                         restore.revision(),
                         Moments.format(restore.savedSecond()),
-                        bump == 0 ? "" : ", raised to " + (restore.revision() + bump));
+                        raised);
     }
 
     private List<String> intoCluster(String name, RestoreTarget target, Progress progress)
@@ -376,22 +366,16 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     String saved = archive.onlyTenant(tenant);
 
                     importer.refresh();
-                    boolean newest = target instanceof RestoreTarget.Latest;
-                    boolean catchesUp = newest && importer.isStandby();
-                    if (newest && importer.isArriving() && !catchesUp) {
-                        progress.warn(
-                                "an interrupted copy is finished at its own point, which may no longer be the backup's newest");
-                    }
+                    boolean catchesUp =
+                            target instanceof RestoreTarget.Latest && importer.isArriving();
+                    // An unfinished copy cannot start over, so it stays with its timeline.
+                    boolean chosen = timelineId != null || !importer.isStandby();
                     arriving =
                             TenantRestore.ofBackup(
                                     archive, saved, timelineId, target, importer, progress);
                     if (catchesUp) {
                         arriving =
-                                new Standby(
-                                                archive,
-                                                importer,
-                                                timelineId != null,
-                                                spec.commandLine().getOut())
+                                new Standby(archive, importer, chosen, spec.commandLine().getOut())
                                         .followOnce();
                     }
                     highest =

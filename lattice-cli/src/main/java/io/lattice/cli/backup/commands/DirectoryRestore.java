@@ -1,11 +1,11 @@
 package io.lattice.cli.backup.commands;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.DataDirectory;
 import io.lattice.cli.backup.restore.Restore;
 import io.lattice.cli.backup.restore.RestoreTarget;
-import io.lattice.cli.backup.restore.ScratchCopy;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
@@ -26,7 +26,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -71,18 +70,19 @@ final class DirectoryRestore {
         List<String> saved = archive.tenants(null);
         List<String> lost = TimelineRoster.lostTenants(archive.store(), saved);
         requireSkipped(lost);
-        SequencedMap<String, Found> restores = planAll(wanted(saved, lost));
-        if (restores.isEmpty()) {
-            throw new IOException(
-                    "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
+        Map<String, Planned> plans = planAll(wanted(saved, lost));
+        plans.computeIfPresent(CATALOG, (name, first) -> ifAbsent(name, first, null));
+        if (plans.get(CATALOG) instanceof Failed) {
+            throw failure(plans);
         }
-        Found planned = restores.remove(CATALOG);
+        Found planned = plans.remove(CATALOG) instanceof Found found ? found : null;
         boolean hasCatalog =
                 planned != null
                         || lost.contains(CATALOG)
                         || (saved.contains(CATALOG) && !archive.tenant(CATALOG).isForeign());
         RestoredCatalog catalog =
                 hasCatalog ? catalog(planned == null ? null : planned.restore) : null;
+        Map<String, Found> restores = settle(plans, planned == null ? null : catalog);
         List<NameRecord> formerOwners = formerOwners(restores);
         for (Found found : restores.values()) {
             placeWithOwner(found, catalog, planned != null);
@@ -120,7 +120,7 @@ final class DirectoryRestore {
                                                 directory))));
         if (copy) {
             report.add(
-                    "a cluster with merged groups or only some tenants is a copy, and writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
+                    "a cluster with merged groups or only some tenants is a copy, which leaves this backup alone. If it is no drill but replaces the original, run `lattice recover` after its start");
         } else if (archive.owners().owner().isEmpty()) {
             report.add(
                     "the backup names no owner, so a restored cluster writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
@@ -228,27 +228,73 @@ final class DirectoryRestore {
         return wanted;
     }
 
-    /// Plans the tenants that existed at the target. An error names all that lack the point.
-    private SequencedMap<String, Found> planAll(List<String> names) throws IOException {
-        SequencedMap<String, Found> restores = new LinkedHashMap<>();
-        SequencedMap<String, IOException> failures = new LinkedHashMap<>();
-        for (Planned planned : Task.map(names, this::plan)) {
-            switch (planned) {
+    /// Plans each tenant by itself. At least one must have the point, or else the target may be a mistake.
+    private Map<String, Planned> planAll(List<String> names) throws IOException {
+        Map<String, Planned> plans = new LinkedHashMap<>();
+        Task.map(names, name -> Map.entry(name, plan(name)))
+                .forEach(plan -> plans.put(plan.getKey(), plan.getValue()));
+        if (plans.values().stream().noneMatch(Found.class::isInstance)) {
+            throw Iterables.getFirst(Iterables.filter(plans.values(), Failed.class), null)
+                            instanceof Failed(var cause)
+                    ? cause
+                    : new IOException(
+                            "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
+        }
+        return plans;
+    }
+
+    /// Returns the tenants that existed at the target. An error names all that lack the point.
+    ///
+    /// @param catalog the catalog at the target, or null if that is not known
+    private Map<String, Found> settle(Map<String, Planned> plans, @Nullable RestoredCatalog catalog)
+            throws IOException {
+        Task.map(
+                        List.copyOf(plans.entrySet()),
+                        plan ->
+                                Map.entry(
+                                        plan.getKey(),
+                                        ifAbsent(plan.getKey(), plan.getValue(), catalog)))
+                .forEach(plan -> plans.put(plan.getKey(), plan.getValue()));
+        Map<String, Found> restores = new LinkedHashMap<>();
+        for (Map.Entry<String, Planned> plan : plans.entrySet()) {
+            switch (plan.getValue()) {
                 case LeftOut(var reason) -> report.add(reason + ", and is left out");
-                case Found found -> restores.put(found.restore.timeline().tenant(), found);
-                case Failed(var name, var cause) -> failures.put(name, cause);
+                case Found found -> restores.put(plan.getKey(), found);
+                case Failed _ -> throw failure(plans);
             }
         }
-        if (failures.isEmpty()) {
-            return restores;
+        return restores;
+    }
+
+    private static IOException failure(Map<String, Planned> plans) {
+        IOException first = Iterables.filter(plans.values(), Failed.class).iterator().next().cause;
+        return new IOException(
+                "%s. To restore only the other tenants, add --skip-tenant %s"
+                        .formatted(
+                                first.getMessage(),
+                                String.join(
+                                        ",",
+                                        Maps.filterValues(plans, Failed.class::isInstance)
+                                                .keySet())),
+                first);
+    }
+
+    /// Plans a tenant again whose backup lacks the point, in case it did not exist or was empty then.
+    private Planned ifAbsent(String name, Planned first, @Nullable RestoredCatalog catalog) {
+        TenantDocument document = catalog == null ? null : catalog.tenant(name);
+        if (first instanceof Found || (first instanceof LeftOut && document == null)) {
+            return first;
         }
-        IOException first = failures.firstEntry().getValue();
-        throw restores.isEmpty()
-                ? first
-                : new IOException(
-                        "%s. To restore only the other tenants, add --skip-tenant %s"
-                                .formatted(first.getMessage(), String.join(",", failures.keySet())),
-                        first);
+        if (catalog != null && catalog.lacks(name)) {
+            return new LeftOut("tenant " + name + " did not exist at that point");
+        }
+        try {
+            TenantArchive saved = archive.tenant(name);
+            Restore empty = saved.planEmpty(target, document == null ? "" : document.getId());
+            return empty == null ? first : new Found(empty, saved);
+        } catch (IOException e) {
+            return new Failed(e);
+        }
     }
 
     private sealed interface Planned {}
@@ -257,26 +303,24 @@ final class DirectoryRestore {
 
     private record Found(Restore restore, TenantArchive saved) implements Planned {}
 
-    private record Failed(String tenant, IOException cause) implements Planned {}
+    private record Failed(IOException cause) implements Planned {}
 
     /// Plans one tenant. It runs for many at a time.
     private Planned plan(String name) throws IOException {
         TenantArchive saved = archive.tenant(name);
-        if (choice.tenant == null) {
-            if (saved.isForeign()) {
+        try {
+            if (choice.tenant == null && saved.isForeign()) {
                 return new LeftOut("tenant " + name + " has only timelines of another cluster");
             }
-            ErasureMark erasure = saved.erasureBefore(target);
+            ErasureMark erasure = choice.tenant == null ? saved.erasureBefore(target) : null;
             if (erasure != null) {
                 return new LeftOut(erasure.describe());
             }
-        }
-        try {
             Restore restore = saved.plan(choice.timelineId, target, progress);
             restore.readHeaders();
             return new Found(restore, saved);
         } catch (IOException e) {
-            return new Failed(name, e);
+            return new Failed(e);
         }
     }
 
@@ -293,9 +337,9 @@ final class DirectoryRestore {
         RestoredCatalog catalog;
         try {
             Restore restore = planned != null ? planned : newestCatalog();
-            catalog = read(restore);
+            catalog = archive.catalog(restore, progress);
             if (earlier) {
-                report.addAll(catalog.keepAccessOf(read(newestCatalog())));
+                report.addAll(catalog.keepAccessOf(archive.catalog(newestCatalog(), progress)));
             }
             add(FIRST, restore);
         } catch (IOException e) {
@@ -319,12 +363,6 @@ final class DirectoryRestore {
 
     private Restore newestCatalog() throws IOException {
         return archive.plan(CATALOG, null, new RestoreTarget.Latest());
-    }
-
-    private RestoredCatalog read(Restore restore) throws IOException {
-        try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
-            return new RestoredCatalog(copy.view());
-        }
     }
 
     /// Places a tenant, unless its data would go to another owner of its name.

@@ -13,6 +13,7 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
+import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.Closeable;
@@ -220,6 +221,22 @@ public final class Archive implements Closeable {
     public Restore plan(String tenant, @Nullable String timelineId, RestoreTarget target)
             throws IOException {
         return tenant(tenant).plan(timelineId, target, Progress.NONE);
+    }
+
+    /// Reads a point of the catalog.
+    public RestoredCatalog catalog(Restore restore, Progress progress) throws IOException {
+        try (ScratchCopy copy = copy(restore, restore.revision(), progress)) {
+            return new RestoredCatalog(copy.view());
+        }
+    }
+
+    /// Reads the newest catalog, or returns null if the selected cluster has saved none.
+    public @Nullable RestoredCatalog newestCatalog() throws IOException {
+        TenantArchive saved = tenant(StandaloneManifest.CATALOG);
+        return saved.all().isEmpty() || saved.isForeign()
+                ? null
+                : catalog(
+                        saved.plan(null, new RestoreTarget.Latest(), Progress.NONE), Progress.NONE);
     }
 
     /// Chooses what to restore from one timeline.

@@ -87,17 +87,11 @@ public record DataOrigin(
             return List.of();
         }
         try {
-            TenantArchive catalog = archive.tenant(StandaloneManifest.CATALOG);
-            if (catalog.all().isEmpty() || catalog.isForeign()) {
-                return List.of();
-            }
-            Restore newest = catalog.plan(null, new RestoreTarget.Latest(), Progress.NONE);
-            try (ScratchCopy copy = archive.copy(newest, newest.revision(), Progress.NONE)) {
-                TenantDocument document = new RestoredCatalog(copy.view()).tenant(name);
-                return document != null && document.getId().equals(restore.tenantId())
-                        ? document.getIdentities().getCertificatesList()
-                        : List.of();
-            }
+            RestoredCatalog catalog = archive.newestCatalog();
+            TenantDocument document = catalog == null ? null : catalog.tenant(name);
+            return document != null && document.getId().equals(restore.tenantId())
+                    ? document.getIdentities().getCertificatesList()
+                    : List.of();
         } catch (IOException e) {
             progress.warn("the certificates of the data's owner are unknown: " + e.getMessage());
             return List.of();

@@ -17,6 +17,7 @@ import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.recovery.StandbyAge;
 import io.lattice.statemachine.keyspace.Revision;
 import io.lattice.statemachine.mvcc.PortableChanges;
 import io.lattice.statemachine.transfer.HistoryExport;
@@ -112,7 +113,8 @@ public final class Importer {
             }
             throw e;
         }
-        return !Collections.disjoint(certificates, access.getRevokedList())
+        return !(Collections.disjoint(certificates, access.getRevokedList())
+                        && Collections.disjoint(certificates, access.getReservedList()))
                 && Collections.disjoint(
                         certificates, document().getIdentities().getCertificatesList());
     }
@@ -129,7 +131,7 @@ public final class Importer {
         }
     }
 
-    private TenantDocument document() throws IOException, InterruptedException {
+    TenantDocument document() throws IOException, InterruptedException {
         return cluster.admin(
                         admin -> admin.getTenant(TenantName.newBuilder().setName(tenant).build()))
                 .getDocument();

@@ -44,10 +44,27 @@ public final class Restore {
     private @Nullable String recipientId;
     private @Nullable BackupMark mark;
 
+    /// The timeline whose end the restored cluster is known to have seen.
+    private Timeline seen;
+
+    private boolean empty;
+
     Restore(ObjectStore store, Timeline timeline, Point point) {
         this.store = store;
         this.timeline = timeline;
         this.point = point;
+        this.seen = timeline;
+    }
+
+    /// Records that the point was chosen although the backup had a later timeline.
+    void inViewOf(Timeline newest) {
+        seen = newest;
+    }
+
+    /// Leaves the point's keys and leases out, for a time before the tenant's first key. Its users stay, because a tenant
+    /// without them would ask for no password.
+    void withoutKeys() {
+        empty = true;
     }
 
     /// The objects to read.
@@ -64,7 +81,7 @@ public final class Restore {
 
     /// Returns the revision that is restored.
     public long revision() {
-        return point.revision();
+        return empty ? Revision.EMPTY : point.revision();
     }
 
     Point point() {
@@ -182,7 +199,7 @@ public final class Restore {
     }
 
     private Iterable<Prefetch.Wanted> objects(long readable) throws IOException {
-        Plan plan = plan(timeline, readable);
+        Plan plan = plan(timeline, empty ? point.revision() : readable);
         return Prefetch.wanted(timeline, Iterables.concat(List.of(plan.base), plan.segments));
     }
 
@@ -227,7 +244,8 @@ public final class Restore {
             long bump,
             Progress progress)
             throws IOException {
-        Downloaded downloaded = download(writer, objects, snapshot, readable, progress);
+        Downloaded downloaded =
+                download(writer, objects, snapshot, empty ? point.revision() : readable, progress);
         Plan plan = downloaded.plan;
         KeyspaceRestore.Loaded loaded = downloaded.loaded;
         if (loaded.counters().revision() != plan.base.revision()) {
@@ -249,6 +267,12 @@ public final class Restore {
                 };
         Link end = replay(objects, downloaded, compacting, progress);
         Keyspace state = replay.end();
+        long droppedUpTo = loaded.droppedUpTo();
+        if (empty) {
+            writer.discard();
+            state = Keyspace.empty(keyspace()).withAuth(state.auth());
+            droppedUpTo = Revision.NEVER_COMPACTED;
+        }
         state =
                 KeyspaceRestore.raised(
                         state.compactedAt(Math.min(state.compactRevision(), readable)), bump);
@@ -257,15 +281,15 @@ public final class Restore {
                 state.withResidence(Residence.newBuilder().setTenantId(ownerId).build())
                         .withBackup(mark());
         // Compacted history would count against the tenant's quota when the node starts.
-        writer.compact(state.compactRevision(), loaded.droppedUpTo());
-        writer.finishUnflushed(state, loaded.droppedUpTo());
+        writer.compact(state.compactRevision(), droppedUpTo);
+        writer.finishUnflushed(state, droppedUpTo);
         return new Result(
                 state,
                 String.join(
                                 " ",
                                 timeline.id().path(plan.base),
                                 end.name(),
-                                point.toString(),
+                                new Point(point.sequence(), revision()).toString(),
                                 Long.toString(bump))
                         + ownerId);
     }
@@ -280,8 +304,8 @@ public final class Restore {
                 BackupMark.newBuilder()
                         .setSource(
                                 BackupMark.Source.newBuilder()
-                                        .setTimeline(timeline.id().id())
-                                        .setSequence(timeline.objects().last().sequence())
+                                        .setTimeline(seen.id().id())
+                                        .setSequence(seen.objects().last().sequence())
                                         .setKeyId(store.keyId()))
                         .addAllSetbacks(new Points(store, timeline).setbacks())
                         .build();

@@ -1,16 +1,22 @@
 package io.lattice.cli.backup.restore;
 
 import io.lattice.cli.client.EtcdException;
+import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
+import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.FileFailures;
+import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.server.recovery.SavedData;
+import io.lattice.server.recovery.StandbyAge;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
@@ -22,6 +28,8 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a tenant that holds a copy of a backup up to date with that backup's new segments. Its
@@ -53,6 +61,9 @@ public final class Standby {
 
     /// Whether the last report has found the standby stalled.
     private boolean stalled;
+
+    /// The saved catalog whose revocations were last compared with the tenant.
+    private @Nullable SavedData comparedCatalog;
 
     /// A problem that waiting does not solve.
     private static final class StuckException extends IOException {
@@ -99,6 +110,7 @@ public final class Standby {
                 }
                 if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
                     requireCurrentTimeline();
+                    reportRevocations();
                 }
                 if (System.nanoTime() - ageDueNanos >= 0) {
                     reportAge();
@@ -134,8 +146,39 @@ public final class Standby {
             return false;
         }
         requireCurrentTimeline();
+        reportRevocations();
         reportAge();
         return true;
+    }
+
+    /// Warns if the tenant lists certificates that its original has revoked since. A promotion would admit them.
+    private void reportRevocations() throws InterruptedException {
+        try {
+            Owners owners = Owners.list(archive.store());
+            SavedData newest =
+                    SavedData.find(
+                            archive.store(),
+                            StandaloneManifest.CATALOG,
+                            "",
+                            archive.selection().displaced(owners));
+            if (newest == null || newest.equals(comparedCatalog)) {
+                return;
+            }
+            comparedCatalog = newest;
+            RestoredCatalog catalog = archive.newestCatalog();
+            Set<String> revoked =
+                    new TreeSet<>(importer.document().getIdentities().getCertificatesList());
+            revoked.retainAll(catalog == null ? Set.of() : catalog.revoked());
+            if (!revoked.isEmpty()) {
+                out.printf(
+                        "lattice: warning: the original cluster has revoked %s, which tenant %2$s still lists. `lattice tenant set %2$s --identity` changes that%n",
+                        VisibleText.line(String.join(", ", revoked)), importer.tenant());
+            }
+        } catch (IOException e) {
+            out.println(
+                    "lattice: warning: the original cluster's revocations are unknown: "
+                            + e.getMessage());
+        }
     }
 
     /// Tells the cluster how current the standby is, and warns when it becomes stalled.

@@ -12,6 +12,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.mvcc.ClockSetbacks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,6 +66,10 @@ public final class TenantArchive {
         return selection.life() != null && lives(timeline).contains(selection.life());
     }
 
+    public String name() {
+        return tenant;
+    }
+
     public TenantFolder folder() {
         return folder;
     }
@@ -99,6 +104,13 @@ public final class TenantArchive {
         if (!line.isEmpty()) {
             var _ = choose(new RestoreTarget.Latest());
         }
+    }
+
+    /// Returns whether that check passes.
+    public boolean hasOneHistory() {
+        return line.isEmpty()
+                || ((selection.life() != null || owners.contenders().isEmpty())
+                        && all.stream().noneMatch(other -> competes(other, line.getLast())));
     }
 
     /// Returns the timeline with an id.
@@ -183,6 +195,7 @@ public final class TenantArchive {
             throws IOException {
         Timeline timeline = timelineId != null ? named(timelineId) : choose(target);
         Restore restore = archive.plan(timeline, target);
+        restore.inViewOf(newestOfOwner());
         if (timelineId == null) {
             requireUnforked(timeline, restore.point());
         }
@@ -207,6 +220,60 @@ public final class TenantArchive {
             requireCovered(timeline, second, progress);
         }
         return restore;
+    }
+
+    private Timeline newestOfOwner() {
+        Set<String> others = owners.besides(owners.owner());
+        return all.reversed().stream()
+                .filter(timeline -> !folder.isOnlyOf(others, timeline.id()))
+                .findFirst()
+                .orElse(all.getLast());
+    }
+
+    /// Plans a tenant that is known to have had no key yet at a target. Returns null for any other.
+    ///
+    /// @param tenantId the id of the tenant that had the name then, or empty for the name's first owner
+    public @Nullable Restore planEmpty(RestoreTarget target, String tenantId) throws IOException {
+        archive.requireOneOwner();
+        for (Timeline timeline : Iterables.limit(line, tenantId.isEmpty() ? 1 : line.size())) {
+            // The earlier timelines of a tenant without an id may have been pruned.
+            if (target instanceof RestoreTarget.Time(var second)
+                    && folder.wasEmptyAt(timeline.id(), second)
+                    && !timeline.bases().isEmpty()
+                    && (!tenantId.isEmpty() || timeline.id().ordinal() == 1)
+                    && ClockSetbacks.covering(
+                                    new Points(archive.store(), timeline).setbacks(), second)
+                            == null) {
+                Restore restore = archive.plan(timeline, Point.endOf(timeline.bases().getFirst()));
+                if (tenantId.isEmpty() || tenantId.equals(restore.tenantId())) {
+                    restore.inViewOf(newestOfOwner());
+                    restore.withoutKeys();
+                    return restore;
+                }
+            }
+        }
+        return null;
+    }
+
+    /// Returns the timelines that were written beside an earlier one, from older or cloned disks.
+    public List<String> forks() {
+        List<String> forks = new ArrayList<>();
+        for (int end = line.size(); end > 0 && !overlapped(line.get(end - 1)).isEmpty(); end--) {
+            forks.add(line.get(end - 1).id().id());
+        }
+        return forks;
+    }
+
+    /// Returns the timelines beside which the newest one was written.
+    public List<String> forked() {
+        return line.isEmpty() ? List.of() : overlapped(line.getLast());
+    }
+
+    private List<String> overlapped(Timeline later) {
+        return line.subList(0, line.indexOf(later)).stream()
+                .filter(earlier -> folder.overlap(earlier, later))
+                .map(earlier -> earlier.id().id())
+                .toList();
     }
 
     /// Checks that no other copy of the same cluster has left the timeline before a point.
@@ -347,7 +414,7 @@ public final class TenantArchive {
                                 .formatted(lives(one).getLast(), lives(other).getLast())
                         : "Leave one out with --skip-timeline";
         return new IOException(
-                "tenant %s: two clusters have written side by side: %s and %s. %s, or choose this tenant's --timeline. lattice backup list shows them, and `lattice backup now --take-over` on the cluster to keep settles it"
+                "tenant %s: two clusters have written side by side: %s and %s. %s, or choose this tenant's --timeline. `lattice recover` and lattice backup list show them, and `lattice backup now --take-over` on the cluster to keep settles it"
                         .formatted(tenant, describe(one), describe(other), lives));
     }
 

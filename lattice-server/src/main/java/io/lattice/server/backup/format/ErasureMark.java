@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// @param second when the tenant was erased
 public record ErasureMark(TimelineId timeline, long second) {
 
-    /// How much later than its mark a timeline may end, because the nodes' clocks differ.
+    /// How much later than its mark a timeline may end. Only versions up to 0.4.0 write on beyond that, because a leader
+    /// now leaves a timeline that has a mark.
     private static final long LATE_SECONDS_MAX = 300;
 
     private static final Pattern NAME =

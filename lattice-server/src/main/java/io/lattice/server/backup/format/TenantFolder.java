@@ -20,6 +20,7 @@ public final class TenantFolder {
 
     private static final Pattern LIFE = Notes.pattern("life", Notes.ID, Notes.ID);
     private static final Pattern END = Notes.pattern("ended", Notes.ID, Notes.NUMBER, Notes.ID);
+    private static final Pattern EMPTY = Notes.pattern("empty", Notes.ID, Notes.NUMBER);
 
     private final String tenant;
     private final List<TimelineId> timelines = new ArrayList<>();
@@ -168,10 +169,24 @@ public final class TenantFolder {
         }
     }
 
+    /// Records that the tenant of a timeline had no key before a second, unless that is 0.
+    public void addEmptyUntil(ObjectStore store, TimelineId timeline, long second)
+            throws IOException {
+        if (second > 0) {
+            var _ = Notes.write(store, tenant, "empty", timeline.id(), second);
+        }
+    }
+
+    /// Returns whether the tenant of a timeline is known to have had no key when a second began.
+    public boolean wasEmptyAt(TimelineId timeline, long second) {
+        return notes(EMPTY, timeline).anyMatch(parts -> second <= Long.parseLong(parts.group(2)));
+    }
+
     /// Deletes the notes about a timeline whose objects are gone.
     public void forget(ObjectStore store, TimelineId timeline) throws IOException {
         TimelineRoster.remove(store, timeline);
-        for (Matcher note : Stream.concat(notes(END, timeline), notes(LIFE, timeline)).toList()) {
+        for (Matcher note :
+                Stream.of(END, EMPTY, LIFE).flatMap(kind -> notes(kind, timeline)).toList()) {
             store.delete(tenant + "/" + note.group());
         }
     }

@@ -8,7 +8,6 @@ import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +41,7 @@ final class CoverageReporter {
         if (settings == null || ownership.isInDoubt()) {
             return;
         }
-        long now = Instant.now().getEpochSecond();
+        long now = shipping.clock().epochSecond();
         long oldest = now - shipping.schedule().retention().toSeconds();
         timelines.values().removeIf(known -> known.second() < oldest);
         try {

@@ -10,6 +10,7 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.keyring.MissingKeyException;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
+import io.lattice.server.recovery.SavedData;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -48,34 +49,42 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
         return tenants.stream().anyMatch(tenant -> tenant.state().backup().getSource().getCopy());
     }
 
-    /// Returns some of the saved data that a forced cluster, or one that has only imported tenants, would hide.
+    /// Returns some of the saved data that this cluster would hide as the owner.
     List<SavedData> lacking(Set<String> displaced) throws IOException {
         List<BackupMark.Source> sources =
                 tenants.stream()
                         .map(tenant -> tenant.state().backup().getSource())
                         .filter(source -> !source.getTimeline().isEmpty())
                         .toList();
-        if (!sources.isEmpty()
-                && sources.stream().allMatch(source -> source.getForcedRevision() == 0)) {
-            return List.of();
-        }
+        boolean restored =
+                !sources.isEmpty()
+                        && sources.stream().allMatch(source -> source.getForcedRevision() == 0);
         List<SavedData> lacking = new ArrayList<>();
         Task.map(
                         recent(tenants.stream().filter(tenant -> !tenant.isCatalog())),
-                        tenant -> Optional.ofNullable(SavedData.hiddenBy(tenant, store, displaced)))
+                        tenant -> Optional.ofNullable(hiddenBy(tenant, displaced)))
                 .forEach(hidden -> hidden.ifPresent(lacking::add));
-        SavedData catalog = lackingCatalog(displaced);
+        SavedData catalog = restored && !hasCatalog() ? null : lackingCatalog(displaced);
         if (catalog != null) {
             lacking.addFirst(catalog);
         }
         return lacking;
     }
 
+    private boolean hasCatalog() {
+        return tenants.stream().anyMatch(HostedTenant::isCatalog);
+    }
+
+    private @Nullable SavedData hiddenBy(HostedTenant tenant, Set<String> displaced)
+            throws IOException {
+        return SavedData.hiddenBy(tenant.tenant().name(), tenant.state(), store, displaced);
+    }
+
     /// A node outside the first group cannot vouch for the catalog, and leaves the succession to that group.
     private @Nullable SavedData lackingCatalog(Set<String> displaced) throws IOException {
         for (HostedTenant tenant : tenants) {
             if (tenant.isCatalog()) {
-                return SavedData.hiddenBy(tenant, store, displaced);
+                return hiddenBy(tenant, displaced);
             }
         }
         SavedData saved = SavedData.find(store, StandaloneManifest.CATALOG, "", displaced);
@@ -86,6 +95,22 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
             throw NotOwnerException.undecided();
         }
         return saved;
+    }
+
+    /// Returns the ends of the tenants' own timelines that their disks do not know.
+    List<SavedData> forgotten() throws IOException {
+        return Task.map(sample(Descent::own), this::forgottenBy).stream()
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    /// One segment may have been written, but not marked.
+    private Optional<SavedData> forgottenBy(HostedTenant tenant) throws IOException {
+        Keyspace state = tenant.state();
+        long marked = state.backup().getSequence();
+        return Optional.ofNullable(Timeline.last(store, own(tenant), OptionalLong.of(marked)))
+                .filter(last -> last.sequence() > marked + 1 || last.revision() > state.revision())
+                .map(last -> new SavedData(own(tenant), last));
     }
 
     /// Returns whether the backup has grown since the restore. This also reveals an original that is

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Changes a tenant's backup mark and waits for the result.
 final class Marks {
 
-    private static final int FAILURE_CHARS_MAX = 500;
+    private static final int FAILURE_CHARS_MAX = 700;
 
     private Marks() {}
 

@@ -2,6 +2,7 @@ package io.lattice.server.backup.shipping;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
+import io.lattice.server.recovery.SavedData;
 import java.io.IOException;
 import java.util.List;
 
@@ -47,7 +48,7 @@ final class NotOwnerException extends IOException {
     static NotOwnerException unrelated(String owner, List<String> tenants) {
         return refused(
                 owner,
-                "and this cluster was not restored from it, so a take-over hides the saved %s. If this cluster has lost its disks, restore it as in docs/restore.md"
+                "and this cluster was not restored from it, so a take-over hides the saved %s. If this cluster has lost its disks, run `lattice recover` on a node (docs/restore.md)"
                         .formatted(tenants.isEmpty() ? "data" : some(tenants)));
     }
 

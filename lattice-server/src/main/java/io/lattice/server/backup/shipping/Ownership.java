@@ -1,5 +1,6 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
@@ -8,6 +9,7 @@ import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.recovery.SavedData;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.NodeClock;
 import java.io.IOException;
@@ -129,6 +131,25 @@ final class Ownership {
             changed.put(id, known);
         }
         return known;
+    }
+
+    /// Returns the lives whose timelines a restore disregards.
+    Set<String> displaced() throws IOException {
+        Owners now = isInDoubt() ? Owners.list(store) : owners;
+        return now.besides(now.owner());
+    }
+
+    /// Checks that a node without any data is not beside another cluster's catalog. Nothing else would report that.
+    void requireNoOtherCatalog() throws IOException {
+        if (isInDoubt() && tenants.get().stream().allMatch(tenant -> tenant.state().isUnused())) {
+            Owners now = Owners.list(store);
+            if (!now.owner().equals(life())
+                    && SavedData.find(
+                                    store, StandaloneManifest.CATALOG, "", now.besides(now.owner()))
+                            != null) {
+                throw NotOwnerException.unrelated(now.owner(), Catalog.tenants(store));
+            }
+        }
     }
 
     /// Looks for claims, and denies them if this life is the owner.
@@ -321,6 +342,10 @@ final class Ownership {
         if (owners.wasTakenFrom(life)) {
             throw NotOwnerException.refused(
                     owners.owner(), "to which an administrator has given it");
+        }
+        List<SavedData> forgotten = claim == null ? descent().forgotten() : List.of();
+        if (!forgotten.isEmpty()) {
+            throw NotOwnerException.behind(forgotten);
         }
         Owners.Claim last = claim;
         if (last != null && owners.isDenied(last)) {

@@ -1,21 +1,23 @@
 package io.lattice.server.backup.shipping;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.format.ErasureMark;
+import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TenantFolder;
+import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.placement.SavedTenants;
+import io.lattice.server.recovery.SavedCatalog;
+import io.lattice.server.recovery.SavedData;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +52,14 @@ public final class TenantFolders implements SavedTenants {
                 markEarlier(store, folder);
             } else if (folder.timelines().contains(id)) {
                 var _ = shipping.ownership().requireOwned(store, true);
-                new ErasureMark(id, Instant.now().getEpochSecond()).write(store);
+                // The mark must not precede the timeline's end, whatever this node's clock says.
+                ObjectName last = Timeline.last(store, id, OptionalLong.empty());
+                new ErasureMark(
+                                id,
+                                Math.max(
+                                        shipping.clock().epochSecond(),
+                                        last == null ? 0 : last.second() - 1))
+                        .write(store);
             } else {
                 // If the share is not mounted on this node, the mark would go to its own disk.
                 throw new IOException("this node does not find the timeline " + id);
@@ -71,25 +80,30 @@ public final class TenantFolders implements SavedTenants {
             return;
         }
         String life = shipping.ownership().requireOwned(store, false).owner();
-        new ErasureMark(folder.begin(store, life), Instant.now().getEpochSecond()).write(store);
+        new ErasureMark(folder.begin(store, life), shipping.clock().epochSecond()).write(store);
     }
 
     @Override
     public boolean hasData(String tenant, String tenantId) throws IOException {
-        return find(tenant, tenantId) != null;
+        return find(tenant, tenantId, "") != null;
     }
 
     @Override
-    public Map<String, ByteString> catalog(Path scratch) throws IOException {
-        SavedData saved = find(StandaloneManifest.CATALOG, "");
-        return saved == null ? Map.of() : saved.readKeys(shipping.store(), scratch);
+    public @Nullable SavedData newestCatalog(String skipped) throws IOException {
+        return find(StandaloneManifest.CATALOG, "", skipped);
     }
 
-    private @Nullable SavedData find(String tenant, String tenantId) throws IOException {
+    @Override
+    public SavedCatalog readCatalog(SavedData newest, long since, Path scratch) throws IOException {
+        return SavedCatalog.read(shipping.store(), newest, since, scratch);
+    }
+
+    private @Nullable SavedData find(String tenant, String tenantId, String skipped)
+            throws IOException {
         ObjectStore store = timedStore();
         try {
             Owners owners = Owners.list(store);
-            return SavedData.find(store, tenant, tenantId, owners.besides(owners.owner()));
+            return SavedData.find(store, tenant, tenantId, owners.besides(owners.owner()), skipped);
         } catch (CancellationException e) {
             throw new IOException(e.getMessage(), e);
         }

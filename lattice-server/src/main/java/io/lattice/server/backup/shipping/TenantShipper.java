@@ -1,5 +1,6 @@
 package io.lattice.server.backup.shipping;
 
+import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Catalog;
@@ -8,13 +9,16 @@ import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.TimelineId;
-import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.recovery.Absence;
+import io.lattice.server.recovery.SavedData;
 import io.lattice.server.time.NodeClock;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
@@ -112,7 +116,7 @@ final class TenantShipper {
             return false;
         }
         if (isBlank(state) && !isRequested(mark)) {
-            return !checked && !life.isEmpty() && !shipping.ownership().isInDoubt();
+            return !checked && !life.isEmpty();
         }
         return !checked
                 || watchDue
@@ -174,7 +178,7 @@ final class TenantShipper {
     private void work(HostedTenant tenant, BackupMark mark)
             throws IOException, InterruptedException {
         if (isBlank(tenant.state()) && !isRequested(mark)) {
-            var _ = requireDescent(tenant, mark);
+            requireNothingSaved(tenant, mark);
             if (!mark.getSegmentFailure().isEmpty()) {
                 var _ = Marks.change(tenant, next -> next.clearSegmentFailure().clearUnrelated());
             }
@@ -228,6 +232,14 @@ final class TenantShipper {
         shipIfDue(tenant);
     }
 
+    /// Checks that an empty tenant is not waiting for a restore.
+    private void requireNothingSaved(HostedTenant tenant, BackupMark mark) throws IOException {
+        var _ = requireDescent(tenant, mark);
+        if (tenant.tenant().group().equals(StandaloneManifest.GROUP)) {
+            shipping.ownership().requireNoOtherCatalog();
+        }
+    }
+
     /// An empty tenant must not hide the backup under its name, and has nothing to lose without one.
     private boolean mayBeginBlank(HostedTenant tenant, BackupMark mark)
             throws IOException, InterruptedException {
@@ -235,6 +247,9 @@ final class TenantShipper {
             shipping.ownership().require(mark, askedNanos);
         } catch (NotOwnerException e) {
             LOG.debug("the empty tenant {} begins no backup", tenant.tenant().name(), e);
+            if (!e.isUndecided()) {
+                requireNothingSaved(tenant, mark);
+            }
             return false;
         }
         return requireDescent(tenant, mark)
@@ -247,13 +262,25 @@ final class TenantShipper {
     /// @return true if it would, and an administrator has asked for that
     private boolean requireDescent(HostedTenant tenant, BackupMark mark) throws IOException {
         boolean imported = !mark.hasSource() && !tenant.state().residence().getSource().isEmpty();
+        if (imported || !mark.getTimeline().isEmpty()) {
+            return false;
+        }
         SavedData hidden =
-                tenant.isCatalog() || imported
-                        ? null
-                        : SavedData.hiddenBy(
-                                tenant,
-                                shipping.store(),
-                                shipping.ownership().owners().besides(life));
+                SavedData.hiddenBy(
+                        tenant.tenant().name(),
+                        tenant.state(),
+                        shipping.store(),
+                        shipping.ownership().displaced());
+        if (hidden != null && tenant.isCatalog()) {
+            // A life lacks a catalog that it has saved itself only if its disks are older.
+            if (!Marks.takesOver(mark)
+                    && TenantFolder.list(shipping.store(), StandaloneManifest.CATALOG)
+                            .lives(hidden.timeline())
+                            .contains(life)) {
+                throw NotOwnerException.behind(List.of(hidden));
+            }
+            return false;
+        }
         if (hidden != null && !Marks.takesOver(mark)) {
             throw new UnrelatedException(tenant, hidden);
         }
@@ -326,25 +353,17 @@ final class TenantShipper {
         return !shipping.store().keyId().equals(mark.getBase().getKeyId());
     }
 
-    /// Returns whether a tenant has neither data nor a backup of its own.
+    /// Returns whether a tenant has no data and no backup of its own, and was not restored.
     private static boolean isBlank(Keyspace state) {
-        return state.isUnused() && state.backup().getTimeline().isEmpty();
+        return state.isUnused()
+                && state.backup().getTimeline().isEmpty()
+                && !state.backup().hasSource();
     }
 
     /// Sets the hold at the current revision. Segments follow from there, and need a new base.
     private void beginChain(HostedTenant tenant) throws IOException, InterruptedException {
-        BackupMark before = tenant.state().backup();
-        String known = before.getTimeline();
-        BackupMark.Source source = before.getSource();
-        Map<String, Long> forks =
-                source.getForked() ? Map.of(source.getTimeline(), source.getSequence()) : Map.of();
-        ObjectStore store = shipping.store();
-        String timeline =
-                known.isEmpty()
-                        ? TenantFolder.list(store, tenant.tenant().name())
-                                .begin(store, life, forks)
-                                .id()
-                        : known;
+        String known = tenant.state().backup().getTimeline();
+        String timeline = known.isEmpty() ? beginTimeline(tenant).id() : known;
         BackupMark begun =
                 Marks.change(
                         tenant,
@@ -372,6 +391,37 @@ final class TenantShipper {
                 tenant.tenant().name(),
                 begun.getRevision(),
                 begun.getTimeline());
+    }
+
+    private TimelineId beginTimeline(HostedTenant tenant) throws IOException {
+        BackupMark mark = tenant.state().backup();
+        BackupMark.Source source = mark.getSource();
+        TenantFolder folder = TenantFolder.list(shipping.store(), tenant.tenant().name());
+        Map<String, Long> forks = new HashMap<>();
+        if (source.getForked()) {
+            // These disks know nothing of the timelines after their own.
+            folder.timelines().stream()
+                    .filter(other -> other.id().compareTo(source.getTimeline()) > 0)
+                    .forEach(other -> forks.put(other.id(), 0L));
+            forks.put(source.getTimeline(), source.getSequence());
+        }
+        TimelineId timeline = folder.begin(shipping.store(), life, forks);
+        if (tenant.group().has(FeatureLevel.KNOWN_AGES) && isFirst(tenant.state(), folder)) {
+            long second;
+            try (ReadView view = tenant.group().store().view()) {
+                second = Absence.emptyUntil(view, tenant.tenant().keyspace(), clock.epochSecond());
+            }
+            folder.addEmptyUntil(shipping.store(), timeline, second);
+        }
+        return timeline;
+    }
+
+    /// Returns whether a tenant has never had a timeline. Those in its folder may be a former owner's, unless it needed a
+    /// take-over or was imported.
+    private static boolean isFirst(Keyspace state, TenantFolder folder) {
+        boolean continues =
+                Marks.takesOver(state.backup()) || !state.residence().getSource().isEmpty();
+        return !state.backup().hasSource() && (folder.timelines().isEmpty() || !continues);
     }
 
     /// Writes a segment, and returns the mark that names it.

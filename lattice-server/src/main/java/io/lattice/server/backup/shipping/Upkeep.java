@@ -2,13 +2,13 @@ package io.lattice.server.backup.shipping;
 
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
-import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.keyring.EncryptedStore;
 import io.lattice.server.backup.objects.ObjectStore;
+import io.lattice.server.recovery.SavedData;
 import io.lattice.server.time.NodeClock;
 import java.io.IOException;
 import java.util.List;
@@ -214,6 +214,13 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
         if (!life.equals(before.getLife())) {
             ownership.withdraw(before.getLife());
         }
+        if (hasOutlivedErasure(folder, own, before)) {
+            LOG.warn(
+                    "tenant {} has come back from before its erasure. Its backup continues in a new timeline",
+                    own.tenant());
+            leave(before, !Marks.takesOver(before));
+            return;
+        }
         String conflict = conflict(folder, own, ownership);
         if (life.equals(before.getLife()) && conflict.equals(before.getConflict())) {
             return;
@@ -246,9 +253,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             return "the cluster that this one has succeeded (life %s) has come back, so a restore cannot choose. Run `lattice backup now --take-over` on the one to keep"
                     .formatted(contenders.getLast());
         }
-        if (isMarkedAsErased(folder, own)) {
-            return "the backup says that this tenant was erased, so a restore leaves it out. If the disks were put back to keep it, run `lattice backup now --take-over`";
-        }
+
         Set<String> displaced = ownership.owners().besides(ownership.life());
         for (TimelineId other : folder.timelines()) {
             if (ownership.isDisputed(folder, other)) {
@@ -256,24 +261,23 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             }
             boolean later = other.ordinal() >= own.ordinal();
             OptionalLong end = later ? OptionalLong.empty() : folder.end(other, own);
-            if (!other.equals(own)
-                    && !folder.isOnlyOf(displaced, other)
-                    && (later || end.isPresent())
-                    && Timeline.last(store, other, end) != null) {
-                return conflictWith(other.id());
+            boolean counts =
+                    !other.equals(own)
+                            && !folder.isOnlyOf(displaced, other)
+                            && (later || end.isPresent());
+            ObjectName last = counts ? Timeline.last(store, other, end) : null;
+            if (last != null) {
+                return conflictWith(
+                        "%s (%s)".formatted(other.id(), new SavedData(other, last).describe()));
             }
         }
         return "";
     }
 
-    /// An erasure writes its mark while the tenant is suspended, so an active tenant has come back from before it.
-    private boolean isMarkedAsErased(TenantFolder folder, TimelineId own) throws IOException {
-        for (ErasureMark erasure : folder.erasures()) {
-            if (erasure.timeline().equals(own) && tenant.tenant().service().active()) {
-                Timeline end = Timeline.listFrom(store, own, tenant.state().backup().getSequence());
-                return !end.objects().isEmpty() && erasure.ends(end);
-            }
-        }
-        return false;
+    /// An erasure writes its mark while the tenant is suspended, so an active tenant has come back from before it. For
+    /// a suspended one, only a take-over says so.
+    private boolean hasOutlivedErasure(TenantFolder folder, TimelineId own, BackupMark mark) {
+        return folder.erasures().stream().anyMatch(erasure -> erasure.timeline().equals(own))
+                && (tenant.tenant().service().active() || Marks.takesOver(mark));
     }
 }

@@ -142,7 +142,7 @@ class OwnershipModelTest {
     private void settle() throws InterruptedException {
         int election = random.nextInt(ELECTION_INTERVALS + 1);
         for (int i = 0; i < SETTLING_INTERVALS; i++) {
-            CLOCK.advance(ShippingCluster.INTERVAL);
+            CLOCK.advance(PolledBackup.INTERVAL);
             Collections.shuffle(clusters, random);
             for (ShippingCluster cluster : clusters) {
                 if (cluster != owner || i >= election) {
@@ -174,8 +174,8 @@ class OwnershipModelTest {
     }
 
     private boolean isOutdated(BackupMark.Source source) {
-        return source.getTimeline().equals(owner.mark().getTimeline())
-                && source.getSequence() < owner.mark().getSequence();
+        return !source.getTimeline().equals(owner.mark().getTimeline())
+                || source.getSequence() < owner.mark().getSequence();
     }
 
     private void checkWrites(ShippingCluster cluster, BackupMark before) {
@@ -252,7 +252,7 @@ class OwnershipModelTest {
             if (random.nextBoolean()) {
                 owner.write();
             } else {
-                CLOCK.advance(ShippingCluster.INTERVAL);
+                CLOCK.advance(PolledBackup.INTERVAL);
                 owner.poll();
             }
         }

@@ -17,21 +17,17 @@ import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.txn.Outcome;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster with one tenant, which backs up to a real folder whenever the test polls it.
 final class ShippingCluster {
-    static final Duration INTERVAL = Duration.ofSeconds(2);
 
     final String life;
     private final Site site;
     private final HostedTenant tenant;
-    private @Nullable Shipping shipping;
-    private @Nullable TenantShipper shipper;
+    private @Nullable PolledBackup shipping;
 
     /// What the clusters of one case share.
     record Site(StoreReplica group, ManualClock clock, Location location) {
@@ -90,16 +86,7 @@ final class ShippingCluster {
     /// Starts the cluster, or restarts it.
     void start() {
         kill();
-        Schedule schedule = new Schedule(INTERVAL, Duration.ofDays(7));
-        shipping =
-                Shipping.of(
-                        site.location,
-                        new Destination(site::open),
-                        schedule,
-                        () -> life,
-                        () -> List.of(tenant),
-                        site.clock);
-        shipper = new TenantShipper(1, shipping);
+        shipping = new PolledBackup(site.location, life, () -> List.of(tenant), site.clock);
     }
 
     void kill() {
@@ -134,22 +121,8 @@ final class ShippingCluster {
 
     /// Does what the threads of a [BackupShipper] do in one interval.
     void poll() throws InterruptedException {
-        if (!isRunning()) {
-            return;
-        }
-        if (!mark().getTimeline().isEmpty()) {
-            shipping.ownership().poll();
-        }
-        shipper.watch();
-        if (shipper.isDue(tenant)) {
-            shipper.poll(tenant);
-        }
-        if (!shipping.bases().isFreeFor(tenant)) {
-            Awaitility.await("the base")
-                    .pollInSameThread()
-                    .pollInterval(Duration.ofMillis(2))
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() -> shipping.bases().isFreeFor(tenant));
+        if (isRunning()) {
+            shipping.poll();
         }
     }
 

@@ -1,8 +1,9 @@
-package io.lattice.server.catalog;
+package io.lattice.server.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.Revocations;
 import io.lattice.proto.manifest.AccessDocument;
 import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.TenantDocument;
@@ -11,6 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LaterAccessTest {
     private static DocumentDraft acme(String id, String... certificates) {
@@ -86,5 +88,34 @@ class LaterAccessTest {
         LaterAccess.restrict(draft, later);
 
         assertThat(draft.access()).isEqualTo(later.access());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anAbsentTenantGetsItsCertificateBackUnlessThatWasRevokedMeanwhile(boolean revoked) {
+        DocumentDraft early = new DocumentDraft(Set.of("g1"));
+        LaterAccess.restrict(early, acme("1", "newest"));
+        assertThat(early.access().getRevokedList()).containsExactly("newest");
+        if (revoked) {
+            Revocations.record(acme("2", "newest"), early);
+        }
+
+        DocumentDraft draft = acme("1", "old");
+        LaterAccess.restrict(draft, early);
+
+        assertThat(identities(draft).getCertificatesList())
+                .isEqualTo(revoked ? List.of() : List.of("newest"));
+    }
+
+    @Test
+    void aReservationRevokesNothingButKeepsItsCertificateOutOfOtherTenants() {
+        DocumentDraft early = new DocumentDraft(Set.of("g1"));
+        LaterAccess.restrict(early, acme("1", "listed", "unlisted"));
+
+        DocumentDraft draft = acme("1", "listed");
+        LaterAccess.revoke(draft, early);
+
+        assertThat(identities(draft).getCertificatesList()).containsExactly("listed");
+        assertThat(draft.access().getRevokedList()).containsExactly("unlisted");
     }
 }

@@ -1,4 +1,4 @@
-package io.lattice.cli.backup.restore;
+package io.lattice.server.recovery;
 
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.TimelineCoverage;
@@ -14,13 +14,13 @@ import java.util.List;
 /// @param second the standby has all changes before this time; 0 if that is not known
 public record StandbyAge(long second) {
 
-    static final StandbyAge UNKNOWN = new StandbyAge(0);
+    public static final StandbyAge UNKNOWN = new StandbyAge(0);
 
     /// The age from which a standby counts as stalled.
-    private static final Duration STALLED_AFTER = Duration.ofMinutes(5);
+    public static final Duration STALLED_AFTER = Duration.ofMinutes(5);
 
     /// Returns the age of a standby whose last segment is the given one.
-    static StandbyAge of(ObjectName segment, List<TimelineCoverage> reports) {
+    public static StandbyAge of(ObjectName segment, List<TimelineCoverage> reports) {
         return new StandbyAge(
                 reports.stream()
                         .filter(report -> report.sequence() == segment.sequence())
@@ -32,7 +32,7 @@ public record StandbyAge(long second) {
         return Duration.ofSeconds(Math.max(0, Instant.now().getEpochSecond() - second));
     }
 
-    boolean isStalled() {
+    public boolean isStalled() {
         return age().compareTo(STALLED_AFTER) > 0;
     }
 

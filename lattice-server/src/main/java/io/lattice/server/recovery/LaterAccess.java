@@ -1,25 +1,38 @@
-package io.lattice.server.catalog;
+package io.lattice.server.recovery;
 
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
 import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a catalog that has gone back in time from admitting clients that a later one refuses.
-final class LaterAccess {
+public final class LaterAccess {
     private LaterAccess() {}
 
     /// Takes each identity off a tenant that does not have it in the later documents, and revokes it.
     /// The later administrators and revocations hold too.
-    static void restrict(DocumentDraft draft, DocumentDraft later) {
+    public static void restrict(DocumentDraft draft, DocumentDraft later) {
+        restrict(draft, later, Revocations.reservations(later.access()));
+    }
+
+    private static void restrict(
+            DocumentDraft draft, DocumentDraft later, Map<String, String> reservations) {
         DocumentDraft before = new DocumentDraft(draft.impliedGroups());
         before.tenants().putAll(draft.tenants());
         before.setAccess(draft.access());
-        draft.tenants().replaceAll((name, own) -> restricted(own, later.tenants().get(name)));
+
+        draft.tenants()
+                .replaceAll((name, own) ->
+                        restricted(
+                                own,
+                                later.tenants().get(name),
+                                Absence.reservedFor(name, own, reservations)));
         if (later.access().getAdministratorsCount() > 0) {
             draft.setAccess(later.access());
         } else {
@@ -36,12 +49,13 @@ final class LaterAccess {
         }
         Revocations.record(before, draft);
         Revocations.record(later, draft);
+        Absence.reserve(draft, later, Revocations.outright(before.access()));
     }
 
     /// Applies only the revocations of documents that are neither earlier nor later. If they revoke every
     /// administrator, their own take over, because a cluster without any would be open.
-    static void revoke(DocumentDraft draft, DocumentDraft other) {
-        Set<String> revoked = Set.copyOf(other.access().getRevokedList());
+    public static void revoke(DocumentDraft draft, DocumentDraft other) {
+        Set<String> revoked = Revocations.outright(other.access());
         DocumentDraft later = new DocumentDraft(draft.impliedGroups());
         draft.tenants()
                 .forEach((name, own) -> {
@@ -61,13 +75,15 @@ final class LaterAccess {
                                                 && draft.access().getAdministratorsCount() > 0)
                                         ? other.access().getAdministratorsList()
                                         : administrators)
-                        .addAllRevoked(other.access().getRevokedList())
                         .build());
-        restrict(draft, later);
+        Map<String, String> reserved = Revocations.reservations(other.access());
+        reserved.keySet().removeAll(Revocations.outright(draft.access()));
+        Revocations.refuse(later, new LinkedHashSet<>(other.access().getRevokedList()), reserved);
+        restrict(draft, later, Map.of());
     }
 
     /// Suspends the tenants that the later documents have suspended, and returns their names.
-    static List<String> keepSuspensions(DocumentDraft draft, DocumentDraft later) {
+    public static List<String> keepSuspensions(DocumentDraft draft, DocumentDraft later) {
         List<String> suspended = new ArrayList<>();
         later.tenants()
                 .forEach((name, tenant) -> {
@@ -87,11 +103,13 @@ final class LaterAccess {
         return identities.stream().filter(identity -> !revoked.contains(identity)).toList();
     }
 
-    private static TenantDocument restricted(TenantDocument own, @Nullable TenantDocument later) {
-        Identities allowed =
+    private static TenantDocument restricted(
+            TenantDocument own, @Nullable TenantDocument later, List<String> reserved) {
+        Identities.Builder allowed =
                 later != null && later.getId().equals(own.getId())
-                        ? later.getIdentities()
-                        : Identities.getDefaultInstance();
+                        ? later.getIdentities().toBuilder()
+                        : Identities.newBuilder();
+        allowed.addAllCertificates(reserved);
         Identities.Builder kept = Identities.newBuilder();
         // Without an id, the later tenant may be another owner of the name.
         allowed.getCertificatesList().stream()
@@ -112,7 +130,7 @@ final class LaterAccess {
                 : own.toBuilder().setIdentities(kept).build();
     }
 
-    static boolean isActive(TenantDocument tenant) {
+    public static boolean isActive(TenantDocument tenant) {
         return !tenant.hasActive() || tenant.getActive();
     }
 }

@@ -1,0 +1,117 @@
+package io.lattice.raft.member;
+
+import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.log.LogEntries;
+import io.lattice.raft.log.LogRepair;
+import io.lattice.raft.log.RaftFolders;
+import io.lattice.raft.peer.RaftId;
+import io.lattice.statemachine.raft.CommittedConfiguration;
+import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.OfflineState;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
+
+/// What the directories of a stopped node hold of one Raft group.
+///
+/// @param addresses the Raft addresses of the members, by node id
+/// @param state null if the data is restored, forced or being fetched
+public record StoppedMember(
+        long logId, Map<String, String> addresses, OfflineState.@Nullable Replayed state) {
+    private static final StoppedMember PENDING = new StoppedMember(0, Map.of(), null);
+
+    /// Reads a member as a start would, but in a temporary copy. Returns null if the node has no data of the group.
+    ///
+    /// @param scratch a directory that does not exist yet
+    /// @throws DirectoryException if the node would refuse to start on its directories
+    public static @Nullable StoppedMember read(NodeSettings node, GroupSettings group, Path scratch)
+            throws IOException {
+        Path data = scratch.resolve("data");
+        Path wal = scratch.resolve("wal");
+
+        NodeSettings copy =
+                new NodeSettings(
+                        node.nodeId(),
+                        node.cluster(),
+                        node.clusterId(),
+                        data,
+                        wal,
+                        NodeSettings.currentBoot());
+        try (RaftIdentity identity = copyIdentity(node, copy)) {
+            Founders founders = identity.founders();
+            if (group.restoredState(node).isWaiting() || founders.isFetching(group.id())) {
+                return PENDING;
+            }
+            return FileTrees.exists(group.storeDirectory(node.dataDirectory()))
+                    ? replay(node, copy, group, founders)
+                    : null;
+        } catch (AccessDeniedException | NoSuchFileException e) {
+            throw new IOException(
+                    "cannot read %s: run this command as root or as the node's user, and not while the node starts"
+                            .formatted(e.getFile()),
+                    e);
+        } catch (IOException | DirectoryException | StorageException e) {
+            if (String.valueOf(e.getMessage()).contains("No space left")) {
+                throw new IOException(
+                        "--work-dir: found a full disk; allowed room for a copy of the node's log",
+                        e);
+            }
+            DirectoryException renamed =
+                    new DirectoryException(
+                            String.valueOf(e.getMessage())
+                                    .replace(data.toString(), node.dataDirectory().toString())
+                                    .replace(wal.toString(), node.walDirectory().toString()));
+            renamed.addSuppressed(e);
+            throw renamed;
+        } finally {
+            FileTrees.delete(scratch);
+        }
+    }
+
+    private static RaftIdentity copyIdentity(NodeSettings node, NodeSettings copy)
+            throws IOException {
+        IdentityFile.copy(node.dataDirectory(), copy.dataDirectory());
+        IdentityFile.copy(node.walDirectory(), copy.walDirectory());
+        return RaftIdentity.open(copy);
+    }
+
+    private static StoppedMember replay(
+            NodeSettings node, NodeSettings copy, GroupSettings group, Founders founders)
+            throws IOException {
+        Path store = group.storeDirectory(copy.dataDirectory());
+        RaftFolders folders = new RaftFolders(copy.walDirectory(), group.id());
+        OfflineState.shadow(group.storeDirectory(node.dataDirectory()), store);
+        OfflineState.shadow(new RaftFolders(node.walDirectory(), group.id()).log(), folders.log());
+        if (!folders.hasLog() && founders.isLogMade(group.id())) {
+            throw new DirectoryException(
+                    "the Raft log of group %s is gone from %s"
+                            .formatted(group.name(), node.walDirectory()));
+        }
+        var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store));
+        return new StoppedMember(
+                founders.logId(group.id()),
+                addresses(folders),
+                OfflineState.replay(store, sink -> LogEntries.read(folders.log(), sink)));
+    }
+
+    private static Map<String, String> addresses(RaftFolders folders) throws IOException {
+        Map<String, String> addresses = new HashMap<>();
+        LogEntryProto entry = new CommittedConfiguration(folders.log()).read();
+        if (entry != null) {
+            entry.getConfigurationEntry()
+                    .getPeersList()
+                    .forEach(peer ->
+                            addresses.put(
+                                    RaftId.parse(peer.getId().toStringUtf8()).node(),
+                                    peer.getAddress()));
+        }
+        return addresses;
+    }
+}
