@@ -59,7 +59,9 @@ func (o *Operator) force(nodes []*site.Node) error {
 	err := inOrder(
 		func() error { return site.End(syscall.SIGKILL, nodes[0]) },
 		func() error { return site.Lose(nodes[1:]...) },
-		func() error { return site.Start(nodes[:1], "--force-new-cluster") })
+		func() error { return site.Start(nodes[:1], "--force-new-cluster") },
+		func() error { return site.End(syscall.SIGTERM, nodes[0]) },
+		func() error { return site.Start(nodes[:1]) })
 	for i := 1; err == nil && i < len(nodes); i++ {
 		err = site.Start(nodes[i : i+1])
 	}

@@ -26,12 +26,14 @@ public final class ForcedCluster {
     ///
     /// @param groups all groups that this node belongs to
     /// @param bumps returns the amount by which to raise a keyspace's revision
+    /// @param repeated whether the option may have been left over from the last start
     /// @return the names of the forced groups
     /// @throws IOException if a directory can't be used
     public static List<String> make(
             RaftSettings settings,
             List<GroupSettings> groups,
             IntToLongFunction bumps,
+            boolean repeated,
             Preparation preparation)
             throws IOException, InterruptedException {
         return new LoneCluster(
@@ -39,6 +41,6 @@ public final class ForcedCluster {
                         groups,
                         settings.tls(),
                         settings.ratis().electionTimeoutMax())
-                .make(StoreOptions.defaults(), bumps, preparation::run);
+                .make(StoreOptions.defaults(), bumps, repeated, preparation::run);
     }
 }

@@ -91,9 +91,7 @@ final class EtcdCommand {
                 }
             }
             DataFolder.mark(start.folder());
-            if (start.forceNewCluster()) {
-                NewCluster.force(config);
-            }
+            NewCluster.beforeStart(config, start.forceNewCluster());
             return config;
         }
 

@@ -68,9 +68,7 @@ final class NodeStart {
             LatticeConfig config, List<String> notices, boolean forceNewCluster, NodeRunner runner)
             throws InterruptedException, IOException {
         startLog(runner.process(), config, LogForm.LATTICE, notices);
-        if (forceNewCluster) {
-            NewCluster.force(config);
-        }
+        NewCluster.beforeStart(config, forceNewCluster);
         return runner.run(config);
     }
 

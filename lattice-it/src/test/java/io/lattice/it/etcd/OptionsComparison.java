@@ -132,7 +132,7 @@ final class OptionsComparison {
             EtcdCommandLine.Start start, GeneratedOptions options, Path directory)
             throws IOException, InterruptedException {
         if (start.forceNewCluster()) {
-            NewCluster.force(start.config());
+            NewCluster.beforeStart(start.config(), true);
         }
         LatticeNode node = LatticeNode.start(start.config());
         try {

@@ -70,6 +70,26 @@ class RunbooksTest {
     }
 
     @Test
+    void aForgottenForceIsRefusedOnceOthersHaveJoined() {
+        members.start(0, "a", cluster("a", "b"), FORCE);
+        members.await(0, "put", "k", "forced");
+        members.start(1, "b", cluster("a", "b"), EXISTING);
+        members.await(1, "put", "k", "joined");
+        members.await(0, "get", "k");
+        members.kill(1);
+
+        members.start(0, "a", cluster("a", "b"), FORCE);
+        members.awaitLog(0, "found the option in two starts in a row");
+
+        members.start(0, "a", cluster("a", "b"));
+        members.start(1, "b", cluster("a", "b"), EXISTING);
+        assertThat(members.await(0, "get", "k", "--print-value-only")).isEqualTo("joined\n");
+        members.kill(1);
+        members.start(0, "a", cluster("a", "b"), FORCE);
+        members.await(0, "put", "k", "forced again");
+    }
+
+    @Test
     void aRestoredMemberSaysHowToServeAloneAndDoes() {
         members.start(0, "a", cluster("a", "b"), FORCE);
         members.await(0, "put", "k", "saved");

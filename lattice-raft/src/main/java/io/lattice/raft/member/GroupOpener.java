@@ -199,7 +199,7 @@ public final class GroupOpener {
             Optional<String> difference = difference(left, formation, gone.get());
             if (difference.isPresent()) {
                 throw DirectoryException.ofOtherCluster(
-                        "group %s was founded again while this node was away: %s. %s has data of the former group: to use it, stop the other nodes and read it here; to join the new group without it, move %s and %s aside"
+                        "group %s was founded again while this node was away, or the other nodes run on data from before a recovery: %s. %s may have the only copy of some writes, so run `lattice recover` here first. To join the others without its data, move %s and %s aside"
                                 .formatted(
                                         left.name(),
                                         difference.get(),

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -63,15 +64,20 @@ public record LoneCluster(
 
     /// Forces the new cluster, and returns the names of the forced groups.
     ///
+    /// @param repeated whether the option may have been left over from the last start
     /// @param beforeChanges runs when all checks have passed
     /// @throws DirectoryException if another node is running with a group that would be forced
     public List<String> make(
             StoreOptions options,
             IntToLongFunction bumps,
+            boolean repeated,
             CheckedRunnable<IOException> beforeChanges)
             throws IOException, InterruptedException {
         try (RaftIdentity former = RaftIdentity.open(settings)) {
             List<GroupSettings> forced = forcedGroups(former.raftId());
+            if (repeated) {
+                requireStillAlone(forced);
+            }
             beforeChanges.run();
             for (GroupSettings group : forced) {
                 if (FileTrees.exists(store(group))) {
@@ -88,6 +94,20 @@ public record LoneCluster(
             }
             RaftIdentity.renew(settings, forced.stream().map(GroupSettings::id).toList());
             return forced.stream().map(GroupSettings::name).sorted().toList();
+        }
+    }
+
+    /// After a power cut, a forgotten option would drop the members that have joined since, with their last writes.
+    private void requireStillAlone(List<GroupSettings> forced) throws IOException {
+        for (GroupSettings group : forced) {
+            Set<String> members =
+                    StoppedMember.addresses(new RaftFolders(settings.walDirectory(), group.id()))
+                            .keySet();
+            if (members.size() > 1) {
+                throw new DirectoryException(
+                        "--force-new-cluster: found the option in two starts in a row, and group %s has grown to %s since; allowed one start. Remove the option. If the others are lost again, run `lattice force` first"
+                                .formatted(group.name(), new TreeSet<>(members)));
+            }
         }
     }
 

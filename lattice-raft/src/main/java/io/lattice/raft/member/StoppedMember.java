@@ -101,7 +101,8 @@ public record StoppedMember(
                 OfflineState.replay(store, sink -> LogEntries.read(folders.log(), sink)));
     }
 
-    private static Map<String, String> addresses(RaftFolders folders) throws IOException {
+    /// Returns the addresses in a log's last committed configuration, by node id.
+    static Map<String, String> addresses(RaftFolders folders) throws IOException {
         Map<String, String> addresses = new HashMap<>();
         LogEntryProto entry = new CommittedConfiguration(folders.log()).read();
         if (entry != null) {

@@ -9,26 +9,45 @@ import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 
 /// Implements `lattice start --force-new-cluster`: makes this node the only voter of its Raft
 /// groups before the node starts. Like etcd's option of that name, it recovers a cluster that has
 /// permanently lost its quorum, using this node's data.
 public final class NewCluster {
+    /// The empty file in the data directory which says that the last start had the option.
+    private static final String MARK = "FORCED";
+
     private NewCluster() {}
 
-    /// Makes this node the only voter of its groups. The node may hold the data of a cluster that
-    /// has permanently lost its quorum, a restored snapshot, or no data.
+    /// Makes this node the only voter of its groups if its start has the option. The node may hold the data of a
+    /// cluster that has permanently lost its quorum, a restored snapshot, or no data.
     ///
     /// @throws IOException if other members are running, or a directory cannot be used; the message
     ///     says what to do
-    public static void force(LatticeConfig given) throws IOException, InterruptedException {
-        var _ = force(given, 0);
+    public static void beforeStart(LatticeConfig config, boolean forces)
+            throws IOException, InterruptedException {
+        Path mark = config.paths().dataDir().resolve(MARK);
+        if (forces) {
+            var _ = force(config, 0, mark.toFile().exists());
+            Files.write(mark, new byte[0]);
+            FileTrees.sync(config.paths().dataDir());
+        } else if (mark.toFile().exists()) {
+            Files.delete(mark);
+        }
     }
 
-    /// Does the same, raises each tenant's revision by `bump`, and returns the names of the forced groups.
+    /// Forces without a start, raises each tenant's revision by `bump`, and returns the names of the forced groups.
     public static List<String> force(LatticeConfig given, long bump)
+            throws IOException, InterruptedException {
+        return force(given, bump, false);
+    }
+
+    private static List<String> force(LatticeConfig given, long bump, boolean repeated)
             throws IOException, InterruptedException {
         LatticeConfig config = LatticeNode.named(given);
         boolean standalone =
@@ -48,6 +67,7 @@ public final class NewCluster {
                                     RaftMapping.tls(config.cluster(), certificates))),
                     placements.stream().map(place -> RaftMapping.group(config, place)).toList(),
                     keyspace -> keyspace == StandaloneManifest.CATALOG_KEYSPACE ? 0 : bump,
+                    repeated,
                     () -> {
                         for (Placement placement : placements) {
                             if (Placement.isAgreed(config, placement.group())) {

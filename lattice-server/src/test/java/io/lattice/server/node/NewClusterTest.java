@@ -58,7 +58,7 @@ class NewClusterTest {
                                 false));
         LatticeNode other = LatticeNode.start(config(2));
         try {
-            assertThatThrownBy(() -> NewCluster.force(config(1)))
+            assertThatThrownBy(() -> NewCluster.beforeStart(config(1), true))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("--force-new-cluster: found [n2] running");
         } finally {
@@ -76,7 +76,8 @@ class NewClusterTest {
                 Files.createFile(
                         (beforeTheLog ? config.paths().walDir() : config.paths().dataDir())
                                 .resolve("left"));
-        assertThatThrownBy(() -> NewCluster.force(config)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> NewCluster.beforeStart(config, true))
+                .isInstanceOf(IOException.class);
         Files.delete(obstacle);
 
         if (beforeTheLog) {
@@ -85,7 +86,7 @@ class NewClusterTest {
             assertThatThrownBy(() -> LatticeNode.start(config))
                     .hasMessageContaining("--force-new-cluster");
         }
-        NewCluster.force(config);
+        NewCluster.beforeStart(config, true);
 
         assertThat(putAndGetPrevious("third")).isEqualTo(beforeTheLog ? "second" : "first");
     }
