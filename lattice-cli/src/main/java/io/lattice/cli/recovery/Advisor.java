@@ -95,7 +95,7 @@ final class Advisor {
             return state + ", and its data is unusable: " + node.getDamage();
         }
         if (copy == null) {
-            return state + ", and has no data";
+            return state + ", and has no data in " + node.getDataDir();
         }
         return state
                 + ", and has "
@@ -187,6 +187,11 @@ final class Advisor {
                 say(
                         "The nodes of group %s are starting. Their logs say what they wait for.",
                         group.name());
+                if (!intact.isEmpty()) {
+                    say(
+                            "Restart %s if you have moved data aside there without a stop.",
+                            Phrases.list(intact));
+                }
                 return;
             }
             advice.addChoices(
@@ -194,6 +199,10 @@ final class Advisor {
                             new TreeSet<>(Sets.difference(candidates, running)),
                             "they still have their data, and it is no older image. Run this command on each of them to see that",
                             List.of()));
+        }
+        if (!group.moved().isEmpty() && !group.unknown().isEmpty()) {
+            say(
+                    "First start all nodes that still have their data, at their new addresses, and run this command again. It can then compare their copies.");
         }
         offerLossyWays(group, intact);
     }
@@ -345,9 +354,15 @@ final class Advisor {
         Set<String> nodes = down.contains(self) ? Set.of(self) : down;
         advice.addChoices(
                 procedures.start(
-                        nodes, "its data is intact, and is no older image" + seen, losses));
+                        nodes,
+                        "its data is intact, is no older image, and is not from before a force or a restore"
+                                + seen,
+                        losses));
         advice.addAllChoices(
-                replace(nodes, "its data is lost, damaged or an older image" + seen, losses));
+                replace(
+                        nodes,
+                        "its data is lost, damaged or outdated in one of those ways" + seen,
+                        losses));
         if (!ahead.isEmpty()) {
             say(
                     "Node %s has changes that the leader lacks. They were acknowledged only if the other nodes run on older images.",

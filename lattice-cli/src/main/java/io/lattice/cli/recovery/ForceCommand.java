@@ -46,7 +46,8 @@ public final class ForceCommand implements Callable<Integer> {
                 || (FileTrees.list(data.resolve("groups")).isEmpty()
                         && !RestoredState.isAnyWaiting(data))) {
             throw new IOException(
-                    "found no data in %s; allowed a node that has survived".formatted(data));
+                    "found no data in %s; allowed the directory of a node that still has its data"
+                            .formatted(data));
         }
         String owner = node.otherUser(config);
         if (!owner.isEmpty()) {

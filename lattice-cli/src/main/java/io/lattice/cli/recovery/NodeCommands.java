@@ -38,13 +38,14 @@ record NodeCommands(
         List<String> lines = new ArrayList<>();
         for (Path directory : wal.startsWith(data) ? List.of(data) : List.of(data, wal)) {
             lines.add(
-                    "install -d -m 700 %s%s %s"
+                    "install -d -m 700 %s%s"
                             .formatted(
                                     user.isEmpty() ? "" : "-o " + quote(user) + " ",
-                                    quote(directory),
-                                    quote(directory + suffix)));
+                                    quote(directory)));
+            // A second run must not mix newer files into the same folder.
+
             lines.add(
-                    "find %s/ -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv -t %s {} +"
+                    "mkdir -m 700 %2$s && find %1$s/ -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv -t %2$s {} +"
                             .formatted(quote(directory), quote(directory + suffix)));
         }
         return lines;

@@ -144,7 +144,7 @@ record Procedures(
             choice.addSteps(
                             step(
                                     kept,
-                                    "repeat this command until it says that %s leads"
+                                    "repeat this command until it says that %s leads, and go on here whatever it advises"
                                             .formatted(survivor),
                                     List.of("lattice recover " + commands.node())))
                     .addAllSteps(moveAside(others))
@@ -179,6 +179,15 @@ record Procedures(
                     || SurveyedGroup.BY_AGE.compare(group.copyOf(other), group.copyOf(survivor))
                             > 0) {
                 losses.add(onlyOn(other, group.copyOf(other).getTenantsMap()));
+            }
+        }
+
+        for (SavedCluster point : saved) {
+            Set<String> tenants = point.savedAgainAfter(group.copyOf(survivor));
+            if (!tenants.isEmpty()) {
+                losses.add(
+                        "any changes to the users and roles of %s that were saved after %s had stopped. The backup then waits for a take-over"
+                                .formatted(Phrases.list(tenants), survivor));
             }
         }
         // The newest of a majority's logs has every committed entry.
@@ -457,12 +466,19 @@ record Procedures(
     }
 
     /// Returns one step for all nodes that need the same commands.
-    private static List<Step> steps(
-            Set<String> nodes, String text, Function<String, List<String>> lines) {
+    private List<Step> steps(Set<String> nodes, String text, Function<String, List<String>> lines) {
         return Multimaps.index(nodes, lines::apply).asMap().entrySet().stream()
                 .filter(same -> !same.getKey().isEmpty())
-                .map(same -> step(same.getValue(), text, same.getKey()))
+                .map(same ->
+                        step(same.getValue(), text + adaptation(same.getValue()), same.getKey()))
                 .toList();
+    }
+
+    private String adaptation(Collection<String> nodes) {
+        return cluster.nodes().keySet().containsAll(nodes)
+                ? ""
+                : ". These are the paths of %s, so first put in each node's own"
+                        .formatted(cluster.self());
     }
 
     private static Step step(Collection<String> nodes, String text, List<String> lines) {

@@ -214,6 +214,28 @@ record SavedCluster(
                 });
     }
 
+    /// Returns the tenants that the others have saved again, at a revision that a node's copy has, since it last heard
+    /// from them. Only their users and roles can differ.
+    Set<String> savedAgainAfter(GroupCopy copy) {
+        return Maps.filterEntries(
+                        tenants,
+                        saved -> {
+                            TenantData own =
+                                    copy.getTenantsOrDefault(
+                                            saved.getKey(), TenantData.getDefaultInstance());
+                            BackupMark mark = own.getBackup();
+                            SavedData data = saved.getValue().data;
+                            boolean unmarked =
+                                    own.getRevision() != mark.getRevision()
+                                            || mark.getAttempts().getCount() > 0;
+                            return data.timeline().id().equals(mark.getTimeline())
+                                    && data.last().revision() <= own.getRevision()
+                                    && data.last().sequence()
+                                            > mark.getSequence() + (unmarked ? 1 : 0);
+                        })
+                .keySet();
+    }
+
     private boolean isKnown(Tenant saved, TenantData own) {
         Keyspace state =
                 Keyspace.empty(0)

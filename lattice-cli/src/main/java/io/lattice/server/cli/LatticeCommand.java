@@ -66,6 +66,7 @@ final class LatticeCommand extends ParentCommand {
         clients.addAll(TenantCommands.all(environment));
         clients.addAll(BackupCommands.all(environment));
         clients.add(Subcommand.of("recover", () -> new RecoverCommand(environment)));
+        clients.add(Subcommand.of("force", () -> new ForceCommand(environment)));
 
         Optional<Subcommand> client = named(clients, ArgumentOrder.firstWord(List.of(arguments)));
         CommandLine lattice = new CommandLine(new LatticeCommand());
@@ -121,7 +122,6 @@ final class LatticeCommand extends ParentCommand {
             Map<String, String> environment,
             NodeRunner runner) {
         lattice.addSubcommand(new StartCommand(environment, runner))
-                .addSubcommand(new ForceCommand(environment))
                 .addSubcommand(new InitCommand())
                 .addSubcommand(
                         new CommandLine(new ConfigCommand())

@@ -165,7 +165,7 @@ class RecoverCommandTest {
                     "the node leads",
                     () -> lattice(adapted).out().contains(cluster.node(node).name() + " leads it"));
         } else if (command.startsWith("lattice")) {
-            lattice(adapted).orThrow();
+            assertThat(lattice(adapted).orThrow().out()).doesNotContain("DEBUG");
         } else {
             shell(adapted);
         }
@@ -198,8 +198,8 @@ class RecoverCommandTest {
         awaitServed("first");
 
         long revision = grown.put(0, "acme", "key", "last");
-        cluster.takeAllDown();
         lose(1, 2);
+        cluster.takeDown(0);
         String fingerprint =
                 "find %s -printf '%%p %%s %%T@\\n'".formatted(cluster.node(0).directory());
         String before = shell(fingerprint);
@@ -214,6 +214,18 @@ class RecoverCommandTest {
         follow(advice.getChoices(1));
         awaitServed("last");
         assertThat(grown.put(1, "acme", "key", "next")).isGreaterThan(1_000_000_000);
+    }
+
+    @Test
+    void aSurvivorThatMissedOnlyABackupIsToldOfTheTakeOver() {
+        start("saved-again", 3, 3);
+        awaitServed("first");
+        cluster.takeDown(0);
+        grown.await("a backup without n1", () -> grown.lattice("backup", "now").exit() == 0);
+        lose(1, 2);
+
+        assertThat(advice(0, START, FORCE, RESTORE).getChoices(1).getLossesList())
+                .anyMatch(loss -> loss.contains("acme") && loss.contains("waits for a take-over"));
     }
 
     @Test

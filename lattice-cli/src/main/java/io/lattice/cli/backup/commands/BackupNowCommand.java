@@ -184,6 +184,13 @@ final class BackupNowCommand implements Callable<Integer> {
                     .printf(
                             "lattice: tenant %s is backed up to revision %d%n",
                             found.getTenant(), mark.getRevision());
+            if (!mark.getConflict().isEmpty()) {
+                spec.commandLine()
+                        .getErr()
+                        .printf(
+                                "lattice: warning: tenant %s: %s%n",
+                                found.getTenant(), mark.getConflict());
+            }
             return true;
         }
         if (mark.getFailedRequests() >= requested.getRequests() && !failure.isEmpty()) {

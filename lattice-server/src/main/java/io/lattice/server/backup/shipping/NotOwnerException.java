@@ -39,7 +39,7 @@ final class NotOwnerException extends IOException {
     /// Returns the exception for a cluster that descends from the backup, but lacks some of it.
     static NotOwnerException behind(List<SavedData> lacking) {
         return new NotOwnerException(
-                "this cluster knows less than the backup, which has %s. Restore the cluster to get that back. To hide it and keep the present data, run `lattice backup now --take-over`"
+                "this cluster knows less than the backup, which has %s. Restore the cluster to get that back; `lattice recover` lists all of it. To hide it and keep the present data, run `lattice backup now --take-over`"
                         .formatted(some(Lists.transform(lacking, SavedData::describe))),
                 false);
     }

@@ -242,7 +242,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
     }
 
     private static String conflictWith(String timeline) {
-        return "another cluster, or another copy of these disks, has written the timeline %s beside this one, so a restore cannot choose. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`"
+        return "another cluster, or another copy of these disks, has written the timeline %s beside this one, so a restore cannot choose. `lattice recover` compares them. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`"
                 .formatted(timeline);
     }
 
@@ -250,7 +250,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             throws IOException {
         List<String> contenders = ownership.owners().contenders();
         if (!contenders.isEmpty()) {
-            return "the cluster that this one has succeeded (life %s) has come back, so a restore cannot choose. Run `lattice backup now --take-over` on the one to keep"
+            return "the cluster that this one has succeeded (life %s) has come back, so a restore cannot choose. `lattice recover` compares them. Run `lattice backup now --take-over` on the one to keep"
                     .formatted(contenders.getLast());
         }
 
