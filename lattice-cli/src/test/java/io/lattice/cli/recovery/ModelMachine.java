@@ -46,7 +46,7 @@ final class ModelMachine implements AutoCloseable {
     private final Server port;
     private final CommandLine commands = new CommandLine(CommandSpec.create());
     private volatile @Nullable SimulatedNode node;
-    private Image mounted = Image.EMPTY;
+    private @Nullable Image mounted = Image.EMPTY;
 
     record Result(boolean succeeded, String text) {}
 
@@ -98,6 +98,11 @@ final class ModelMachine implements AutoCloseable {
             saved.putInto(backup);
             mounted = saved;
         }
+    }
+
+    /// Makes the next mount replace whatever a failed step has left in the backup.
+    void forgetMount() {
+        mounted = null;
     }
 
     /// Returns the backup after it may have changed.

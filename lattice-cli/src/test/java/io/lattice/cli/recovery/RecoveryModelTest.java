@@ -97,6 +97,7 @@ class RecoveryModelTest {
                 action.on(next.site);
             } catch (Exception | AssertionError e) {
                 LOG.error("{}: {}", next.steps, e.getMessage());
+                machine.forgetMount();
                 throw new AssertionError(next.steps + ": " + e.getMessage(), e);
             }
             return next;
@@ -157,6 +158,16 @@ class RecoveryModelTest {
             next.recover();
         }
         return seen.add(next.site.state()) ? Optional.of(next) : Optional.empty();
+    }
+
+    @Test
+    void olderDisksSaveATenantWhoseBackupWasErasedAndPruned() {
+        new Sequence("begin", first)
+                .then("erase", ModelSite::erase)
+                .then("prune", ModelSite::prune)
+                .then("roll back", ModelSite::rollBack)
+                .then("take over", site -> site.backUp(true))
+                .recover();
     }
 
     static LongStream seeds() {

@@ -218,23 +218,40 @@ public final class SimulatedNode implements GroupCalls, AutoCloseable {
     public void backUp(boolean takeOver) throws InterruptedException {
         if (takeOver) {
             for (HostedTenant tenant : directory.hosted()) {
-                var _ =
-                        service.call(
-                                GroupsGrpc.getRequestBackupMethod(),
-                                RequestBackupRequest.newBuilder()
-                                        .setTenant(tenant.tenant().name())
-                                        .setTakeOver(true)
-                                        .build(),
-                                Blocking.deadline(TIMEOUT));
+                request(tenant, RequestBackupRequest.newBuilder().setTakeOver(true));
+            }
+            pollBackup();
+            // A prune may have deleted the whole folder of a tenant that older disks still have.
+            for (HostedTenant tenant : directory.hosted()) {
+                if (lacksFolder(tenant)) {
+                    request(tenant, RequestBackupRequest.newBuilder().setAcceptChange(true));
+                }
             }
         }
+        pollBackup();
+        clock.advance(POLL_PAUSE);
+        backup.reportCoverage();
+    }
+
+    private static boolean lacksFolder(HostedTenant tenant) {
+        return tenant.state().backup().getSegmentFailure().contains("--accept-change");
+    }
+
+    private void request(HostedTenant tenant, RequestBackupRequest.Builder request)
+            throws InterruptedException {
+        var _ =
+                service.call(
+                        GroupsGrpc.getRequestBackupMethod(),
+                        request.setTenant(tenant.tenant().name()).build(),
+                        Blocking.deadline(TIMEOUT));
+    }
+
+    private void pollBackup() throws InterruptedException {
         int polls = 0;
         do {
             clock.advance(POLL_PAUSE);
             backup.poll();
         } while (++polls < POLLS && !(isBackedUp() && backup.isOwner()));
-        clock.advance(POLL_PAUSE);
-        backup.reportCoverage();
     }
 
     public boolean isBackedUp() {
