@@ -102,10 +102,6 @@ class ArchitectureTest {
                     "UnaryMethods",
                     "UnaryResponse");
 
-    /// The classes that may repeat a task on an executor or a timer. Each handles the task's failures.
-    private static final Set<String> SCHEDULERS_OF_POLLS =
-            Set.of("KeyringReloader", "PeriodicTask", "TlsReloader");
-
     private static final Set<String> REPEATING_METHODS =
             Set.of("scheduleAtFixedRate", "scheduleWithFixedDelay");
 
@@ -210,7 +206,8 @@ class ArchitectureTest {
                                             resideOutsideOfPackages(
                                                     "io.lattice.raft.connections..",
                                                     "io.lattice.raft.files..",
-                                                    "io.lattice.raft.metrics.."))
+                                                    "io.lattice.raft.metrics..",
+                                                    "io.lattice.raft.polls.."))
                                     .and(
                                             describe(
                                                     "isn't one of " + OPEN_PARTS_OF_RAFT,
@@ -400,11 +397,6 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule NO_POLL_IS_UNGUARDED =
             noClasses()
-                    .that(
-                            describe(
-                                    "are not listed in SCHEDULERS_OF_POLLS",
-                                    (JavaClass type) ->
-                                            !SCHEDULERS_OF_POLLS.contains(outermostName(type))))
                     .should()
                     .accessTargetWhere(
                             describe(

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +38,8 @@ final class ApplyEvents implements ApplyListener {
     private final ApplyWait applyWait;
     private final DelayedSync log;
     private final BiConsumer<String, Throwable> fatal;
+    private final Runnable active;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final DurationHistogram durations = DurationHistogram.ofDisk();
     private final AtomicLong leaders = new AtomicLong();
     private volatile @Nullable String lastLeader;
@@ -48,18 +51,21 @@ final class ApplyEvents implements ApplyListener {
     /// Creates the event listener of one group.
     ///
     /// @param group the group's human-readable name
+    /// @param active is called when the log is written or the leader changes
     ApplyEvents(
             String group,
             Proposer proposer,
             ReadIndex readIndex,
             ApplyWait applyWait,
             DelayedSync log,
+            Runnable active,
             BiConsumer<String, Throwable> fatal) {
         this.group = group;
         this.proposer = proposer;
         this.readIndex = readIndex;
         this.applyWait = applyWait;
         this.log = log;
+        this.active = active;
         this.fatal = fatal;
     }
 
@@ -103,19 +109,29 @@ final class ApplyEvents implements ApplyListener {
             Count.SLOW_APPLIES.increment();
         }
         proposer.applied(position, batch, outcomes);
-        applyWait.advance(position.index());
+        reached(position);
     }
 
     @Override
     public void advanced(LogPosition position) {
         proposer.advanced(position);
-        applyWait.advance(position.index());
+        reached(position);
     }
 
     @Override
     public void snapshotInstalled(LogPosition position) {
         proposer.snapshotInstalled();
+        reached(position);
+    }
+
+    private void reached(LogPosition position) {
         applyWait.advance(position.index());
+        listeners.forEach(Runnable::run);
+    }
+
+    /// Adds a callback that runs whenever the applied position advances.
+    void onAdvance(Runnable listener) {
+        listeners.add(listener);
     }
 
     @Override
@@ -126,6 +142,7 @@ final class ApplyEvents implements ApplyListener {
             lastLeader = leaderNodeId;
             leaders.incrementAndGet();
         }
+        active.run();
         // Ratis holds its lock here.
         ForkJoinPool.commonPool()
                 .execute(() -> {
@@ -138,6 +155,7 @@ final class ApplyEvents implements ApplyListener {
 
     @Override
     public void logSyncing(long last) throws IOException {
+        active.run();
         log.flushing(last);
         readIndex.recordCommitIndex();
     }

@@ -10,6 +10,7 @@ import io.lattice.raft.peer.LeaseRenewer;
 import io.lattice.raft.peer.PeerSchemes;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
@@ -28,6 +29,7 @@ import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
@@ -55,6 +57,7 @@ public final class GroupHandle implements GroupReplica {
     private final Leadership leadership;
     private final GroupHealth health;
     private final PeerQueries peers;
+    private final ApplyEvents events;
     private final RaftMetrics metrics;
     private final @Nullable PeerSchemes schemes;
     private volatile Agreement agreed = Agreement.NONE;
@@ -76,7 +79,7 @@ public final class GroupHandle implements GroupReplica {
             Leadership leadership,
             GroupHealth health,
             PeerSender peers,
-            RaftMetrics metrics,
+            ApplyEvents events,
             @Nullable PeerSchemes schemes) {
         this.schemes = schemes;
         this.view = view;
@@ -86,7 +89,8 @@ public final class GroupHandle implements GroupReplica {
         this.leadership = leadership;
         this.health = health;
         this.peers = new PeerQueries(view, peers, this::members);
-        this.metrics = metrics;
+        this.events = events;
+        this.metrics = new RaftMetrics(view, events);
         proposer.stampBy(() -> has(FeatureLevel.BACKUPS) ? Instant.now().getEpochSecond() : 0);
     }
 
@@ -126,6 +130,11 @@ public final class GroupHandle implements GroupReplica {
     /// Returns the sender of this member's requests to the other members.
     public PeerQueries peers() {
         return peers;
+    }
+
+    /// Makes a poll run within the given time whenever this member has applied an entry or a snapshot.
+    public void pollAfterChanges(PeriodicTask poll, Duration limit) {
+        events.onAdvance(() -> poll.runWithin(limit));
     }
 
     public GroupHealth health() {

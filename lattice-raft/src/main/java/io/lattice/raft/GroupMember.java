@@ -3,6 +3,8 @@ package io.lattice.raft;
 import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.LogEnd;
+import io.lattice.proto.peer.PeerReply;
+import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.leader.DamagedLeader;
@@ -103,7 +105,7 @@ public final class GroupMember {
         this.group = group;
         NodeSettings settings = host.settings().node();
         RaftGroupId groupId = RaftGroupId.valueOf(group.id());
-        PeerSender members = new GroupSender(groupId, host.members());
+        PeerSender members = new GroupSender(groupId, this::send);
         Duration electionTimeoutMax = host.settings().ratis().electionTimeoutMax();
         this.view = new RaftView(host.identity().raftId());
         this.leaked = new LeakedRequests(view, Watchdog.FORGOTTEN);
@@ -125,7 +127,7 @@ public final class GroupMember {
                         view,
                         members,
                         calls,
-                        new CommitPusher(appenders, pauses),
+                        new CommitPusher(appenders),
                         host.settings().writes(),
                         host.completions(),
                         process);
@@ -146,7 +148,13 @@ public final class GroupMember {
         appenders.beforeCommit(readIndex::recordCommitIndex);
         ApplyEvents applyEvents =
                 new ApplyEvents(
-                        group.name(), proposer, readIndex, applyWait, log.syncs(), host.fatal());
+                        group.name(),
+                        proposer,
+                        readIndex,
+                        applyWait,
+                        log.syncs(),
+                        host.active(),
+                        host.fatal());
         this.stateMachine =
                 new LatticeStateMachine(
                         group.storeDirectory(settings.dataDirectory()),
@@ -198,7 +206,7 @@ public final class GroupMember {
                         leadership,
                         health,
                         members,
-                        new RaftMetrics(view, applyEvents),
+                        applyEvents,
                         tls == null ? null : tls.schemes());
         if (!group.fixed()) {
             handle.followManifest();
@@ -223,6 +231,12 @@ public final class GroupMember {
                         opening::addressOf,
                         opening.origin());
         this.services = openServices(answers);
+    }
+
+    private void send(
+            String raftId, PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback) {
+        host.members().send(raftId, request, callback);
+        host.active().run();
     }
 
     private Watchdog watchdog(
@@ -402,6 +416,9 @@ public final class GroupMember {
                     damagedLeader.tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
+                    if (!log.syncs().isSynced() || view.leader() == null) {
+                        host.active().run();
+                    }
                     if (now - refreshedNanos >= REFRESH_NANOS) {
                         refreshedNanos = now;
                         handle.learnPeerUrls();

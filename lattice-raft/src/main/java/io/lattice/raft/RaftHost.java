@@ -19,6 +19,7 @@ import io.lattice.raft.peer.PeerRoutes;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RatisServer;
 import io.lattice.statemachine.raft.LatticeStateMachine;
@@ -39,7 +40,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -60,13 +60,16 @@ import org.slf4j.LoggerFactory;
 public final class RaftHost implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
-    /// The interval between two timeout checks while any request is waiting. The next constant
-    /// applies otherwise.
-    private static final long TICK_MS = 10;
+    /// The interval between two timeout checks while any request is waiting.
+    private static final Duration WAITING_TICK = Duration.ofMillis(10);
 
-    private static final long IDLE_TICK_MS = 50;
+    private static final Duration ACTIVE_TICK = Duration.ofMillis(50);
+
+    /// The interval of an idle node, which is that of the [Watchdog].
+    private static final Duration IDLE_TICK = Duration.ofMillis(250);
 
     private final HostContext parts;
+    private final PeriodicTask ticks;
     private final Map<RaftGroupId, GroupMember> groups = new ConcurrentHashMap<>();
 
     /// Groups that are open or being opened.
@@ -82,6 +85,9 @@ public final class RaftHost implements AutoCloseable {
     /// Whether this node is about to stop and should not be given more groups to lead.
     private volatile boolean unwilling;
 
+    /// Whether the last tick found a waiting request. Used by the ticker only.
+    private boolean waiting;
+
     /// The shared resources that the host provides to each group member.
     ///
     /// @param storeOptions supplies the options for the store of a group that is being opened
@@ -90,6 +96,7 @@ public final class RaftHost implements AutoCloseable {
     /// @param members sends requests to members of any group, addressed by Raft identity
     /// @param fatal receives errors that must end the process; called on any thread
     /// @param load supplies the number of groups that this process leads
+    /// @param active is called when something may need the ticker or the health monitor soon
     record HostContext(
             RaftSettings settings,
             RaftIdentity identity,
@@ -100,7 +107,8 @@ public final class RaftHost implements AutoCloseable {
             ScheduledExecutorService ticker,
             ExecutorService completions,
             BiConsumer<String, Throwable> fatal,
-            Supplier<LoadReply> load) {}
+            Supplier<LoadReply> load,
+            Runnable active) {}
 
     private RaftHost(
             RaftSettings settings,
@@ -134,7 +142,14 @@ public final class RaftHost implements AutoCloseable {
                         Executors.newSingleThreadExecutor(
                                 Thread.ofPlatform().name("lattice-completions").daemon().factory()),
                         fatal,
-                        this::load);
+                        this::load,
+                        this::noteActivity);
+        this.ticks =
+                new PeriodicTask(
+                        parts.ticker(),
+                        () -> waiting ? WAITING_TICK : IDLE_TICK,
+                        this::tick,
+                        e -> fatal.accept("the Raft ticker failed", e));
     }
 
     /// Opens the directories and the port, and starts Ratis without any group.
@@ -158,7 +173,7 @@ public final class RaftHost implements AutoCloseable {
         try {
             host = new RaftHost(settings, identity, storeOptions, snapshotThresholdEntries, fatal);
             host.parts.ratis().start();
-            host.tickAfter(TICK_MS);
+            host.ticks.start();
             host.scrubber.start(e -> fatal.accept("the verification of the stores failed", e));
             started = true;
             return host;
@@ -195,13 +210,14 @@ public final class RaftHost implements AutoCloseable {
                                 groups.values().stream()
                                         .filter(GroupMember::isRunning)
                                         .map(member -> member.handle().health())
-                                        .toList());
+                                        .toList(),
+                        e -> {
+                            if (!stopping) {
+                                parts.fatal().accept("the health monitor failed", e);
+                            }
+                        });
         health = monitor;
-        monitor.start(e -> {
-            if (!stopping) {
-                parts.fatal().accept("the health monitor failed", e);
-            }
-        });
+        monitor.start();
     }
 
     /// Offers a service to the other nodes of one life. Its calls start on the event loops of the
@@ -490,32 +506,23 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private void tickAfter(long millis) {
-        try {
-            var _ = parts.ticker().schedule(this::tick, millis, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            if (!stopping) {
-                throw e;
-            }
-            LOG.debug("the node stops", e);
+    private void tick() {
+        long now = System.nanoTime();
+        waiting = false;
+        for (GroupMember member : groups.values()) {
+            waiting |= member.tick(now);
         }
+        spreadLeaders(now);
+        parts.members().tick();
+        parts.ratis().tick(now);
     }
 
-    private void tick() {
-        try {
-            long now = System.nanoTime();
-            boolean waiting = false;
-            for (GroupMember member : groups.values()) {
-                waiting |= member.tick(now);
-            }
-            spreadLeaders(now);
-            parts.members().tick();
-            parts.ratis().tick(now);
-            tickAfter(waiting ? TICK_MS : IDLE_TICK_MS);
-        } catch (RuntimeException | Error e) {
-            if (!stopping) {
-                parts.fatal().accept("the Raft ticker failed", e);
-            }
+    /// Ends the rest of the ticker and of the health monitor.
+    private void noteActivity() {
+        ticks.runWithin(ACTIVE_TICK);
+        HealthMonitor monitor = health;
+        if (monitor != null) {
+            monitor.noteActivity();
         }
     }
 
@@ -524,6 +531,7 @@ public final class RaftHost implements AutoCloseable {
     @Override
     public void close() throws IOException {
         stopping = true;
+        ticks.stop();
         try {
             groups.values().forEach(GroupMember::beginStop);
             parts.ticker().shutdownNow();

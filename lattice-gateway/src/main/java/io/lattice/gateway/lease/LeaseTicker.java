@@ -5,6 +5,7 @@ import io.lattice.proto.command.LeaseTick;
 import io.lattice.proto.command.LeaseTicked;
 import io.lattice.proto.command.Proposal;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
@@ -13,11 +14,10 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.LeaseClock;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,18 +38,17 @@ import org.slf4j.LoggerFactory;
 /// immediately and submitting may block. An instance is started once and stopped once.
 public final class LeaseTicker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseTicker.class);
-    private static final long POLL_MS = 20;
-    private static final long IDLE_LOOK_MS = 100;
+    private static final Duration TICKING_PAUSE = Duration.ofMillis(20);
+    private static final Duration AFTER_CHANGE = Duration.ofMillis(100);
+    private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
 
     private final GroupHandle group;
-    private final Consumer<Throwable> died;
+
     private final TickMeter meter = new TickMeter();
-    private final ScheduledExecutorService scheduler;
+    private final PeriodicTask polling;
 
-    /// Held during a poll, because an immediate extra poll may overlap a scheduled one.
-    private final ReentrantLock polling = new ReentrantLock();
-
-    private volatile boolean stopping;
+    /// Used only by the poll.
+    private Duration pause = TICKING_PAUSE;
 
     private volatile Sighting lastTick = new Sighting(-1, 0);
 
@@ -63,14 +62,14 @@ public final class LeaseTicker implements AutoCloseable {
     public LeaseTicker(
             GroupHandle group, ScheduledExecutorService scheduler, Consumer<Throwable> died) {
         this.group = group;
-        this.scheduler = scheduler;
-        this.died = died;
+        this.polling = new PeriodicTask(scheduler, () -> pause, this::poll, died);
     }
 
     /// Starts polling.
     public void start() {
         group.proposer().beginEntriesWith(this::prelude);
-        lookAfter(POLL_MS);
+        group.pollAfterChanges(polling, AFTER_CHANGE);
+        polling.start();
     }
 
     /// Returns for how long a clock has rested at least, as this node has seen it.
@@ -132,24 +131,9 @@ public final class LeaseTicker implements AutoCloseable {
         return Command.newBuilder().setLeaseTick(tick).build();
     }
 
-    private void lookAfter(long millis) {
-        if (stopping) {
-            return;
-        }
-        try {
-            var _ =
-                    scheduler.schedule(
-                            () -> lookAfter(poll() ? POLL_MS : IDLE_LOOK_MS),
-                            millis,
-                            TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the ticker is stopping", e);
-        }
-    }
-
-    /// Proposes a tick if one is due. Returns whether another may be due soon.
-    private boolean poll() {
-        polling.lock();
+    /// Proposes a tick if one is due.
+    private void poll() {
+        pause = IDLE_PAUSE;
         try {
             StateStore store = group.store();
             long term = leaderTerm();
@@ -171,29 +155,13 @@ public final class LeaseTicker implements AutoCloseable {
             if (tick != null) {
                 group.proposer().propose(commandOf(tick), new Applied());
             }
-            return term >= 0 && needed && !meter.isResting();
+            if (term >= 0 && needed) {
+                pause = TICKING_PAUSE.plusNanos(meter.restLeftNanos(now));
+            }
         } catch (StoreUnavailableException e) {
             // Either a snapshot is being installed, so this node is not the leader, or the node is
             // stopping.
             LOG.debug("not ticking", e);
-        } catch (RuntimeException | Error e) {
-            // The Ratis division is closed concurrently when the node stops.
-            if (!stopping) {
-                died.accept(e);
-            }
-        } finally {
-            polling.unlock();
-        }
-        return false;
-    }
-
-    private void lookNow() {
-        try {
-            scheduler.execute(() -> {
-                var _ = poll();
-            });
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the ticker is stopping", e);
         }
     }
 
@@ -208,7 +176,7 @@ public final class LeaseTicker implements AutoCloseable {
     /// Stops polling. The proposer is responsible for ending a tick that is in flight.
     @Override
     public void close() {
-        stopping = true;
+        polling.stop();
     }
 
     private final class Applied implements Proposer.Completion {
@@ -219,8 +187,8 @@ public final class LeaseTicker implements AutoCloseable {
                             ? ticked
                             : LeaseTicked.getDefaultInstance();
             meter.ticked(System.nanoTime(), result);
-            if (result.getMore() && !stopping) {
-                lookNow();
+            if (result.getMore()) {
+                polling.runNow();
             }
         }
 

@@ -145,8 +145,11 @@ final class TickMeter {
         restsAfter = null;
     }
 
-    synchronized boolean isResting() {
-        return restsAfter != null;
+    /// Returns how much longer the clock rests unless an entry sets a deadline, or 0 if it does not rest.
+    synchronized long restLeftNanos(long nowNanos) {
+        return restsAfter == null
+                ? 0
+                : Math.max(0, baseNanos + TimeUnit.MILLISECONDS.toNanos(REST_MS) - nowNanos);
     }
 
     private @Nullable LeaseTick measure(

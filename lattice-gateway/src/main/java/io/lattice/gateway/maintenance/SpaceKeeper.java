@@ -50,7 +50,10 @@ public final class SpaceKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceKeeper.class);
 
     /// The pause between two calls of [#poll].
-    public static final Duration POLL_PAUSE = Duration.ofMillis(200);
+    public static final Duration POLL_PAUSE = Duration.ofMillis(500);
+
+    /// The pause while the group is written to.
+    public static final Duration WRITING_PAUSE = Duration.ofMillis(200);
 
     /// Effectively no timeout. A proposal that is not applied fails with its own timeout.
     private static final Duration UNBOUNDED = Duration.ofDays(1);

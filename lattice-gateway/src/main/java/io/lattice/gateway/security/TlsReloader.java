@@ -1,5 +1,6 @@
 package io.lattice.gateway.security;
 
+import io.lattice.raft.polls.PeriodicTask;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,9 +12,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,11 +31,8 @@ public final class TlsReloader implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsReloader.class);
 
-    private final Duration interval;
     private final List<Watched> watched = new ArrayList<>();
-    private final ScheduledExecutorService thread =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().name("lattice-tls").daemon().factory());
+    private final PeriodicTask polling;
 
     /// A user of TLS material that is notified when valid material has been reloaded.
     @FunctionalInterface
@@ -53,7 +48,12 @@ public final class TlsReloader implements AutoCloseable {
     ///
     /// @param interval the time between polls
     public TlsReloader(Duration interval) {
-        this.interval = interval;
+        this.polling =
+                PeriodicTask.onThread(
+                        Thread.ofPlatform().name("lattice-tls").daemon(),
+                        () -> interval,
+                        this::poll,
+                        e -> LOG.error("the poll of the TLS files failed", e));
     }
 
     /// A factory that creates a [Use] from the initially loaded material.
@@ -90,8 +90,7 @@ public final class TlsReloader implements AutoCloseable {
     /// Starts polling.
     public void start() {
         if (!watched.isEmpty()) {
-            long nanos = interval.toNanos();
-            var _ = thread.scheduleWithFixedDelay(this::poll, nanos, nanos, TimeUnit.NANOSECONDS);
+            polling.start();
         }
     }
 
@@ -101,7 +100,7 @@ public final class TlsReloader implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        polling.stop();
     }
 
     /// Returns a digest of all files, or the error text if one cannot be read.

@@ -67,8 +67,10 @@ final class DiskProbe implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.execute(this::closeFile);
-        thread.shutdown();
+        if (!thread.isShutdown()) {
+            thread.execute(this::closeFile);
+            thread.shutdown();
+        }
     }
 
     private void closeFile() {

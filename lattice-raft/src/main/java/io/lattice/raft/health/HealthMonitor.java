@@ -6,6 +6,7 @@ import io.lattice.proto.peer.Standing;
 import io.lattice.raft.metrics.FsyncTimer;
 import io.lattice.raft.peer.PeerClients;
 import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.polls.PeriodicTask;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -22,15 +23,16 @@ import org.slf4j.LoggerFactory;
 
 /// Measures this node's disk and pauses, exchanges the results with its peers, and has each of its
 /// members assessed. It does that four times a second, and more often while something is in doubt.
+/// In between, it watches the disk and the links, unless the node is idle.
 ///
 /// It has its own thread, because the Raft ticker reads files and may wait for a sick disk.
 public final class HealthMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
 
-    private static final long TICK_MS = 50;
+    private static final Duration TICK = Duration.ofMillis(50);
 
     /// The tick while a peer may just have exited. Writes wait for three of them.
-    private static final long URGENT_TICK_MS = 10;
+    private static final Duration URGENT_TICK = Duration.ofMillis(10);
 
     private static final long CALM_INTERVAL_MS = 250;
 
@@ -48,12 +50,13 @@ public final class HealthMonitor implements AutoCloseable {
     private final DiskProbe probe;
     private final DiskMeter disk;
     private final PauseMeter pauses = new PauseMeter();
-    private final Thread thread =
-            Thread.ofPlatform().name("lattice-health").daemon().unstarted(this::run);
+    private final PeriodicTask ticks;
 
     private volatile HealthReport report;
 
     // Used only by the monitor's thread.
+    private long wokeNanos;
+    private boolean comparing;
     private long doubtMs;
     private long unassessedMs;
     private long sickMs;
@@ -62,13 +65,15 @@ public final class HealthMonitor implements AutoCloseable {
     /// Creates the monitor, without starting it.
     ///
     /// @param members supplies the members that are open
+    /// @param failed is called if a tick fails
     public HealthMonitor(
             String raftId,
             boolean avoidsLeadership,
             Path walDirectory,
             Duration electionTimeoutMin,
             PeerClients channels,
-            Supplier<List<GroupHealth>> members) {
+            Supplier<List<GroupHealth>> members,
+            Consumer<Throwable> failed) {
         this.constants =
                 HealthReport.newBuilder()
                         .setRaftId(raftId)
@@ -79,6 +84,13 @@ public final class HealthMonitor implements AutoCloseable {
         this.peers = new PeerReports(channels, patienceMs(electionTimeoutMin));
         this.probe = new DiskProbe(walDirectory);
         this.disk = new DiskMeter(probe.timer(), probe::start);
+        this.ticks =
+                PeriodicTask.onThread(
+                        Thread.ofPlatform().name("lattice-health").daemon(),
+                        this::pause,
+                        this::tick,
+                        failed);
+        channels.onStreamEnded(() -> ticks.runWithin(URGENT_TICK));
     }
 
     /// Returns how long a grave symptom is tolerated. Longer election timeouts say that delays are normal.
@@ -87,16 +99,22 @@ public final class HealthMonitor implements AutoCloseable {
     }
 
     /// Starts the thread.
-    ///
-    /// @param died is called if the thread fails
-    public void start(Consumer<Throwable> died) {
-        thread.setUncaughtExceptionHandler((_, e) -> died.accept(e));
-        thread.start();
+    public void start() {
+        wokeNanos = System.nanoTime();
+        ticks.start();
+    }
+
+    /// Reports that the node is not idle, so that its disk and its links need watching. Never blocks.
+    public void noteActivity() {
+        ticks.runWithin(TICK);
     }
 
     /// Takes another node's report, and returns this node's. A node that is no member gets null, so
     /// that it does not relay to a group which has removed it.
     public @Nullable HealthReport exchange(HealthReport theirs) {
+        if (theirs.getInDoubt()) {
+            noteActivity();
+        }
         return peers.receive(theirs) ? report : null;
     }
 
@@ -106,24 +124,24 @@ public final class HealthMonitor implements AutoCloseable {
                 && !constants.getAvoidsLeadership();
     }
 
-    private void run() {
-        try (probe) {
-            long wokeNanos = System.nanoTime();
-            while (true) {
-                long plannedMs = peers.isAnyLeaving() ? URGENT_TICK_MS : TICK_MS;
-                Thread.sleep(plannedMs);
-                long now = System.nanoTime();
-                tick(
-                        now,
-                        pauses.observe(plannedMs, TimeUnit.NANOSECONDS.toMillis(now - wokeNanos)));
-                wokeNanos = now;
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
+    private Duration pause() {
+        if (peers.isAnyLeaving()) {
+            return URGENT_TICK;
         }
+        // Short sleeps measure the pauses of the process better.
+        return comparing || pauses.percent() > 0
+                ? TICK
+                : Duration.ofMillis(
+                        Math.max(URGENT_TICK.toMillis(), CALM_INTERVAL_MS - unassessedMs));
     }
 
-    private void tick(long nowNanos, long elapsedMs) {
+    private void tick() {
+        long nowNanos = System.nanoTime();
+        long elapsedMs =
+                pauses.observe(
+                        ticks.plannedPause().toMillis(),
+                        TimeUnit.NANOSECONDS.toMillis(nowNanos - wokeNanos));
+        wokeNanos = nowNanos;
         List<GroupHealth> open = members.get();
         List<FsyncTimer> logs = open.stream().map(GroupHealth::flushes).toList();
         peers.observe(elapsedMs);
@@ -131,7 +149,7 @@ public final class HealthMonitor implements AutoCloseable {
                 DiskMeter.fsyncMs(logs, nowNanos) > Diagnosis.FSYNC_MS_MIN
                         || open.stream().anyMatch(GroupHealth::isInDoubt);
         doubtMs = doubt && !peers.isEmpty() ? DOUBT_MS : Math.max(0, doubtMs - elapsedMs);
-        boolean comparing = doubtMs > 0 || peers.isAnyInDoubt();
+        comparing = doubtMs > 0 || peers.isAnyInDoubt();
         disk.observe(logs, comparing, nowNanos);
         unassessedMs += elapsedMs;
         if (comparing || peers.isAnyLeaving() || unassessedMs >= CALM_INTERVAL_MS) {
@@ -199,6 +217,7 @@ public final class HealthMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        ticks.stop();
+        probe.close();
     }
 }

@@ -139,7 +139,8 @@ public final class DelayedSync {
         fatal.accept("the Raft log can't be synced", cause);
     }
 
-    private synchronized boolean isSynced() {
+    /// Returns whether no entry waits for a delayed fsync.
+    public synchronized boolean isSynced() {
         return oldestNanos == NONE;
     }
 

@@ -60,6 +60,7 @@ final class PeerClient implements AutoCloseable {
 
     private final LongSupplier clock;
     private final Runnable failing;
+    private final Runnable streamEnded;
     private final Map<Long, Consumer<@Nullable PeerReply>> pending = new HashMap<>();
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
@@ -83,12 +84,15 @@ final class PeerClient implements AutoCloseable {
     /// @param clock supplies the time in nanoseconds
     /// @param failing runs whenever a stream breaks before it has delivered any response; must not
     ///     block
+    /// @param streamEnded runs whenever a stream ends that has delivered a response; must not block
     PeerClient(
             String peer,
             Supplier<ManagedChannel> connector,
             Duration electionTimeoutMax,
             LongSupplier clock,
-            Runnable failing) {
+            Runnable failing,
+            Runnable streamEnded) {
+        this.streamEnded = streamEnded;
         this.failing = failing;
         this.peer = peer;
         this.connector = connector;
@@ -333,6 +337,9 @@ final class PeerClient implements AutoCloseable {
                     return;
                 }
                 failed = takePending();
+            }
+            if (replied) {
+                streamEnded.run();
             }
             failed.forEach(callback -> callback.accept(null));
         }

@@ -26,6 +26,7 @@ public final class PeerClients implements PeerSender, AutoCloseable {
     private final boolean starting;
     private final Duration electionTimeoutMax;
     private final Map<String, Connection> connections = new ConcurrentHashMap<>();
+    private volatile Runnable streamEnded = () -> {};
 
     /// A connection to another node, with the address that it was opened for and whether it uses
     /// TLS.
@@ -92,6 +93,11 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         }
     }
 
+    /// Sets the callback that runs when a working stream to another node has ended. It must not block.
+    public void onStreamEnded(Runnable callback) {
+        streamEnded = callback;
+    }
+
     /// Returns the state of the connection to a node, without opening one.
     public LinkState state(String nodeId) {
         Connection connection = connections.get(nodeId);
@@ -116,7 +122,8 @@ public final class PeerClients implements PeerSender, AutoCloseable {
                         () -> connect(address, secured),
                         electionTimeoutMax,
                         System::nanoTime,
-                        troubles::failed));
+                        troubles::failed,
+                        () -> streamEnded.run()));
     }
 
     private boolean usesTls(String address) {

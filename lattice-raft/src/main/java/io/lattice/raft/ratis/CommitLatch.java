@@ -1,19 +1,24 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.statemachine.apply.LogPosition;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Holds back a commit notification from the leader until this follower has the committed entry on
 /// disk. The notification ([CommitPusher]) lets the follower apply the entry without waiting for
 /// the next heartbeat. Ratis would ignore and forget a notification that arrived before the entry
-/// was stored. Only the latest notification is kept. Thread-safe and lock-free.
+/// was stored. Thread-safe.
 final class CommitLatch {
+    /// A follower that is further behind gets the commit index with its next entries.
+    private static final int KEPT_MAX = 8;
+
     private final LongSupplier stored;
     private final Consumer<LogPosition> taken;
-    private final AtomicReference<@Nullable LogPosition> kept = new AtomicReference<>();
+
+    /// The latest notifications, by index. Guarded by this.
+    private final NavigableMap<Long, LogPosition> kept = new TreeMap<>();
 
     /// Creates an empty latch.
     ///
@@ -30,20 +35,26 @@ final class CommitLatch {
             taken.accept(committed);
             return;
         }
-        // Notifications arrive on two connections, so an older one may come later.
-        kept.updateAndGet(held ->
-                held != null && held.term() == committed.term() && held.index() > committed.index()
-                        ? held
-                        : committed);
+        synchronized (this) {
+            kept.put(committed.index(), committed);
+            if (kept.size() > KEPT_MAX) {
+                kept.pollFirstEntry();
+            }
+        }
         release();
     }
 
-    /// Delivers the held notification if its entry is on disk. Call it whenever more entries are
-    /// stored.
+    /// Delivers the latest notification whose entry is on disk. Call it whenever more entries are stored.
     void release() {
-        LogPosition told = kept.get();
-        if (told != null && stored.getAsLong() >= told.index() && kept.compareAndSet(told, null)) {
-            taken.accept(told);
+        long last = stored.getAsLong();
+        LogPosition due = null;
+        synchronized (this) {
+            while (!kept.isEmpty() && kept.firstKey() <= last) {
+                due = kept.pollFirstEntry().getValue();
+            }
+        }
+        if (due != null) {
+            taken.accept(due);
         }
     }
 }

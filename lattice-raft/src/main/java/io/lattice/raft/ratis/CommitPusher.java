@@ -1,9 +1,7 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.raft.write.CommitNotifier;
-import io.lattice.raft.write.Pauses;
 import io.lattice.statemachine.apply.LogPosition;
-import java.util.concurrent.TimeUnit;
 
 /// Notifies followers promptly that an entry is committed, so that they apply it at about the time
 /// when the writing clients get their responses.
@@ -15,21 +13,15 @@ import java.util.concurrent.TimeUnit;
 /// A proposal is a batch of client commands from one node. Followers forward their proposals to the
 /// leader, which can combine several of them in one log entry. A follower that forwarded one of
 /// them learns of the commit from the response to that proposal. The other followers get a separate
-/// message. That message may be lost, and older nodes do not understand it. So when no further
-/// entry has followed for a while, Ratis is made to send a heartbeat to the followers that have not
-/// reported the commit index.
+/// message. If that message is lost, the next entry or heartbeat brings the commit index.
 ///
-/// Thread-safe. This class only enqueues messages and wakes appenders (the leader's senders, one
-/// for each follower), on the calling thread or on the timer thread.
+/// Thread-safe. This class only enqueues messages.
 public final class CommitPusher implements CommitNotifier {
-    private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final LogAppenders appenders;
-    private final Debounce heartbeats;
 
-    public CommitPusher(LogAppenders appenders, Pauses pauses) {
+    public CommitPusher(LogAppenders appenders) {
         this.appenders = appenders;
-        this.heartbeats = new Debounce(pauses, PATIENCE_NANOS, this::push);
     }
 
     @Override
@@ -41,10 +33,5 @@ public final class CommitPusher implements CommitNotifier {
     @Override
     public void announce(LogPosition committed) {
         appenders.all().forEach(appender -> appender.announce(committed));
-        heartbeats.defer(committed.index());
-    }
-
-    private void push(long index) {
-        appenders.all().forEach(appender -> appender.push(index));
     }
 }

@@ -8,8 +8,8 @@ import io.lattice.raft.peer.PeerClients;
 import io.lattice.statemachine.apply.LogPosition;
 
 /// Sends commit notifications to followers over Lattice's own peer channel. A notification is a
-/// single message without a response, where Ratis would send a heartbeat. [CommitPusher]
-/// compensates for lost notifications. Thread-safe; never blocks.
+/// single message without a response, where Ratis would send a heartbeat. It may be
+/// lost. Thread-safe; never blocks.
 ///
 /// @param group the 16 bytes of the group's id
 /// @param leader this node's Raft identity

@@ -88,11 +88,7 @@ final class PushingAppender extends LogAppenderBase {
     /// Responses that the appender's thread has to handle; no more than there were requests.
     private final Queue<Rejection> rejections = new ConcurrentLinkedQueue<>();
 
-    /// The newest index that the follower should know to be committed.
-    private final AtomicLong wanted = new AtomicLong(-1);
-
-    /// The latest commit index sent to the follower in a heartbeat or in the response to a
-    /// forwarded proposal.
+    /// The latest commit index sent to the follower in the response to a forwarded proposal.
     private final AtomicLong told = new AtomicLong(-1);
 
     /// Whether the follower gets no entries at present, so that a new entry needn't wake the
@@ -214,7 +210,7 @@ final class PushingAppender extends LogAppenderBase {
     /// this for each appended entry.
     @Override
     public void notifyLogAppender() {
-        if ((canSend() && !sendAtOnce()) || hasPush(wanted.get())) {
+        if (canSend() && !sendAtOnce()) {
             wake();
         }
     }
@@ -436,15 +432,12 @@ final class PushingAppender extends LogAppenderBase {
     }
 
     private void sendHeartbeatIfDue() throws IOException {
-        long index = wanted.get();
-        boolean push = hasPush(index);
+
         boolean due = getHeartbeatWaitTimeMs() <= 0 || isMeasurementDue();
-        if ((!push && !due) || heartbeats.pauseNanos() > 0) {
+        if (!due || heartbeats.pauseNanos() > 0) {
             return;
         }
-        if (push) {
-            told.accumulateAndGet(index, Math::max);
-        }
+
         resetHeartbeatTrigger();
         // The follower can't have the previous entry yet if that is on its way.
         boolean inFlight = entries.requestsInFlight() > 0 || snapshots.isRunning();
@@ -493,16 +486,6 @@ final class PushingAppender extends LogAppenderBase {
         return last != null && last.getIndex() == nextIndex - 1
                 ? last
                 : super.getPrevious(nextIndex);
-    }
-
-    /// Returns whether the follower should be notified that `index` is committed, and would accept
-    /// that.
-    private boolean hasPush(long index) {
-        FollowerInfo info = getFollower();
-        return index > told.get()
-                && info.getMatchIndex() >= index
-                && info.getCommitIndex() < index
-                && entries.requestsInFlight() == 0;
     }
 
     /// Returns the milliseconds since the follower last responded.
@@ -561,14 +544,6 @@ final class PushingAppender extends LogAppenderBase {
     void announce(LogPosition committed) {
         if (committed.index() > told.get() && !isSilent()) {
             teller.tell(follower, committed);
-        }
-    }
-
-    /// Sends a heartbeat with the commit index `index`, unless the follower has reported that
-    /// index.
-    void push(long index) {
-        if (wanted.getAndAccumulate(index, Math::max) < index) {
-            notifyLogAppender();
         }
     }
 

@@ -67,6 +67,9 @@ public final class ReadIndex {
 
     private static final int DOUBLINGS_MAX = 5;
 
+    /// The longest time for which reads wait for further reads to share their round.
+    private static final long COMPANY_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(8);
+
     /// The duration from which a round counts as slow. etcd repeats its request after this time.
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -91,7 +94,7 @@ public final class ReadIndex {
     private volatile String quickest = "";
 
     // All guarded by this.
-    private final BatchPacer pacer = new BatchPacer();
+    private final BatchPacer pacer = new BatchPacer(COMPANY_NANOS_MAX);
     private List<WaitingRead> waiting = new ArrayList<>();
     private final ArrayDeque<ReadRound> underWay = new ArrayDeque<>();
     private boolean alarmSet;

@@ -1,10 +1,8 @@
 package io.lattice.raft.write;
 
-import java.util.concurrent.TimeUnit;
-
 /// Decides how long a batch of waiting requests should wait for more, so that it is worth the fixed
 /// cost of sending a batch. Writes use it for log entries, and linearizable reads use it for read
-/// index rounds. Both normally have one batch in flight at a time, so a request that misses a batch
+/// index rounds. Under load, both have one batch in flight at a time, so a request that misses a batch
 /// waits for the next.
 ///
 /// It is designed for closed-loop clients, which send their next request when they receive a
@@ -15,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 /// A batch therefore waits until it is about as large as the largest recent batch, but only for as
 /// long as that many clients need to return: about 0.1 ms each, counted from the completion of the
 /// previous batch. A single client does not wait, unless recent batches were larger, and no wait
-/// exceeds 8 ms. Clients may split into two groups that take turns, each filling a batch while the
+/// exceeds a limit. Clients may split into two groups that take turns, each filling a batch while the
 /// other's is in flight. To merge such groups, every ninth batch waits even if it has reached the
 /// target size.
 ///
@@ -25,17 +23,22 @@ public final class BatchPacer {
     /// The next request cannot be expected sooner.
     private static final long NANOS_PER_ITEM = 100_000;
 
-    private static final long NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(8);
-
     /// The number of batches after which one batch waits for more than the target size.
     private static final int PROBE_INTERVAL = 8;
 
     /// The target size shrinks by one part in this many with each batch that does not reach it.
     private static final int DECAY = 16;
 
+    private final long nanosMax;
     private int target;
     private int sinceProbe;
-    private long endedNanos = System.nanoTime() - NANOS_MAX;
+    private long endedNanos;
+
+    /// Creates a pacer whose batches wait no longer than the given time.
+    public BatchPacer(long nanosMax) {
+        this.nanosMax = nanosMax;
+        this.endedNanos = System.nanoTime() - nanosMax;
+    }
 
     /// Returns the size at which a batch is sent immediately.
     int target() {
@@ -48,7 +51,7 @@ public final class BatchPacer {
         if (waiting >= target()) {
             return 0;
         }
-        long patience = Math.min(NANOS_MAX, (target - 1) * NANOS_PER_ITEM);
+        long patience = Math.min(nanosMax, (target - 1) * NANOS_PER_ITEM);
         return Math.max(0, endedNanos + patience - nowNanos);
     }
 

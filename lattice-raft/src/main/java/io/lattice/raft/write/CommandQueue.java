@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 /// The queue is bounded in commands and in bytes. When it is full, it still accepts commands from
 /// tenants that have less than a small reserved amount queued, and refuses all others.
 ///
-/// The queue also detects which tenants send a stream of commands that arrive independently of
-/// responses ([StreamDetector]). Their commands may wait for a larger batch.
-///
 /// Not thread-safe: guarded by the proposer's lock.
 final class CommandQueue {
     /// The number of bytes that a tenant is credited in each round of the round robin.
@@ -66,11 +63,6 @@ final class CommandQueue {
     private long bytes;
     private long batches;
 
-    /// The number of lanes in [#turns] whose commands should not wait for a larger batch.
-    private int hurriedLanes;
-
-    private int early;
-
     /// Whether [#first] may contain requeued commands.
     private boolean hasPutBack;
 
@@ -86,11 +78,10 @@ final class CommandQueue {
     /// The queued commands and the round-robin scheduling state of one tenant.
     private static final class Lane {
         private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
-        private final StreamDetector arrivals = new StreamDetector();
-        private boolean hurried;
+
         private long bytes;
         private long usedBatch;
-        private long takenBatch;
+
         private long deficitBytes;
         private boolean inTurn;
         private int batchCommands;
@@ -128,25 +119,8 @@ final class CommandQueue {
         return next != null && next.bytes() <= bytesMax;
     }
 
-    /// Returns whether a queued command should not wait for a larger batch. That applies if its
-    /// tenant has no stream, if it was requeued, or if waiting is disabled.
-    boolean isHurried() {
-        return hurriedLanes > 0 || hasPutBack || settings.batchWaitMax().isZero();
-    }
-
-    /// Returns the number of early commands since the last call, and resets the count. A command is
-    /// early if it arrived while the latest batch was in flight, and either that batch contained
-    /// commands of the same tenant or the tenant has a stream.
-    int takeEarly() {
-        int taken = early;
-        early = 0;
-        return taken;
-    }
-
     /// Appends a command, or returns false if the queue is full.
-    ///
-    /// @param underWay whether the latest batch is still in flight
-    boolean add(Pending pending, boolean underWay, long nowNanos) {
+    boolean add(Pending pending) {
         int keyspace = pending.command.getKeyspace();
         Lane lane = keyspace == KeyCodec.STORE_KEYSPACE ? null : lane(keyspace);
         if (isFull(pending, lane)) {
@@ -160,30 +134,9 @@ final class CommandQueue {
             }
             lane.waiting.addLast(pending);
             lane.bytes += pending.bytes();
-            noteArrival(lane, underWay, nowNanos);
         }
         count(pending, 1);
         return true;
-    }
-
-    private void noteArrival(Lane lane, boolean underWay, long nowNanos) {
-        boolean meetsOthers = underWay && lane.takenBatch == batches;
-        lane.arrivals.came(meetsOthers, nowNanos);
-        boolean stream = lane.arrivals.isStream();
-        early += meetsOthers || (underWay && stream) ? 1 : 0;
-        if (!lane.hurried && !stream) {
-            lane.hurried = true;
-            hurriedLanes++;
-        }
-    }
-
-    /// Resets a lane that has no more queued commands.
-    private void emptied(Lane lane) {
-        lane.deficitBytes = 0;
-        if (lane.hurried) {
-            lane.hurried = false;
-            hurriedLanes--;
-        }
     }
 
     private Lane lane(int keyspace) {
@@ -251,13 +204,13 @@ final class CommandQueue {
                 lane.bytes -= next.bytes();
                 lane.batchCommands++;
                 lane.batchBytes += next.bytes();
-                lane.takenBatch = batches;
+
                 taking.take(next);
             }
             turns.removeFirst();
             lane.inTurn = false;
             if (lane.waiting.isEmpty()) {
-                emptied(lane);
+                lane.deficitBytes = 0;
             } else if (shared && hasItsShare(lane)) {
                 lane.deficitBytes = 0;
                 satisfied.add(lane);
@@ -356,7 +309,7 @@ final class CommandQueue {
         if (lane.waiting.isEmpty()) {
             turns.remove(lane);
             lane.inTurn = false;
-            emptied(lane);
+            lane.deficitBytes = 0;
         }
         return late;
     }
@@ -381,7 +334,7 @@ final class CommandQueue {
         first.clear();
         lanes.clear();
         turns.clear();
-        hurriedLanes = 0;
+
         hasPutBack = false;
         size = 0;
         bytes = 0;

@@ -17,13 +17,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param own this node's proposal in the entry; null if there is none
 /// @param forwarded the other nodes' proposals in the entry that have not received a response yet
-/// @param earlyCommands how many of the entry's commands arrived while an earlier batch was in
-///     flight, as defined by [CommandQueue#takeEarly]
 record EntryInFlight(
         BatchMessage message,
         @Nullable PendingProposal own,
         List<Forwarded> forwarded,
-        int earlyCommands,
         long beganNanos) {
 
     /// Builds the next entry from the queued work, with at least one proposal, and registers this
@@ -63,12 +60,7 @@ record EntryInFlight(
             batch.addProposals(0, Proposal.newBuilder().addCommands(first));
         }
         return new EntryInFlight(
-                new BatchMessage(batch.build(), term),
-                own,
-                taken,
-                taken.stream().mapToInt(Forwarded::earlyCommands).sum()
-                        + (own == null ? 0 : own.earlyCommands),
-                System.nanoTime());
+                new BatchMessage(batch.build(), term), own, taken, System.nanoTime());
     }
 
     int bytes() {

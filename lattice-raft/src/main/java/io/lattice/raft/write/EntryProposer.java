@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Implements the leader's half of a [Proposer]. It combines the commands of this node's clients
-/// and the proposals (batches of commands) forwarded by followers into log entries. It has one
-/// entry in flight at a time, unless [Overlap] allows more. It reports to each follower whether its
+/// and the proposals (batches of commands) forwarded by followers into log entries. [BatchTiming]
+/// decides how many entries are in flight. It reports to each follower whether its
 /// proposal was committed.
 ///
 /// Forwarded proposals are appended in the order in which they were sent, or not at all
@@ -78,7 +78,8 @@ final class EntryProposer {
         if (inFlight.isEmpty()) {
             return 0;
         }
-        long spacing = timing.entrySpacing();
+        long spacing =
+                timing.entrySpacing(inFlight.size(), nowNanos - inFlight.getFirst().beganNanos());
         if (spacing == Overlap.NEVER
                 || !Overlap.hasRoom(
                         inFlight.size(), inFlight.stream().mapToLong(EntryInFlight::bytes).sum())) {
@@ -87,7 +88,7 @@ final class EntryProposer {
         EntryInFlight newest = inFlight.getLast();
         // Another thread may still be submitting that entry, and the next must not overtake it.
         return newest.message().appendTerm() < 0
-                ? spacing
+                ? Math.max(spacing, Overlap.SENDING_NANOS)
                 : Overlap.nanosToWait(spacing, newest.beganNanos(), nowNanos);
     }
 
@@ -105,19 +106,9 @@ final class EntryProposer {
         return inFlight.removeIf(entry -> entry.message() == ended.message());
     }
 
-    /// Returns whether the newest entry in flight contains commands of this node's clients.
-    boolean hasOwnInFlight() {
-        return !inFlight.isEmpty() && inFlight.getLast().own() != null;
-    }
-
     /// Returns the number of queued commands from other nodes.
     int forwardedCommands() {
         return forwarded.commands();
-    }
-
-    /// Returns whether some forwarded commands should not wait for a larger batch.
-    boolean isHurried() {
-        return forwarded.isHurried();
     }
 
     /// Queues another node's proposal. It is accepted only if the queue has space, this node leads
@@ -138,11 +129,6 @@ final class EntryProposer {
                             request.getProposal(),
                             request.getTerm(),
                             request.getRaftId(),
-                            Math.clamp(
-                                    request.getEarlyCommands(),
-                                    0,
-                                    request.getProposal().getCommandsCount()),
-                            !request.getMayWait(),
                             callback));
         }
         return accepted;
@@ -169,8 +155,8 @@ final class EntryProposer {
         if (entry.own() != null) {
             passedBy = forwarded.mark();
         }
-        timing.entryBegan(entry);
         inFlight.add(entry);
+        timing.began(entry.commands(), inFlight.stream().mapToInt(EntryInFlight::commands).sum());
         return () -> division.submit(entry.message(), (cause, full) -> failed(entry, cause, full));
     }
 
@@ -215,10 +201,10 @@ final class EntryProposer {
     void committed(LogPosition position, CommandBatch batch) {
         long index = position.index();
         List<Forwarded> told = List.of();
-        long pauseNanos;
+
         lock.lock();
         try {
-            pauseNanos = timing.nanosForOthers();
+
             EntryInFlight entry = entryOf(batch);
             if (entry != null) {
                 told = entry.takeForwarded(f -> notifier.leaveToAnswer(f.from(), index));
@@ -227,7 +213,7 @@ final class EntryProposer {
             lock.unlock();
         }
         for (Forwarded f : told) {
-            f.answerCommitted(position, pauseNanos);
+            f.answerCommitted(position);
         }
         if (raft.isReadyLeader()) {
             notifier.announce(position);

@@ -7,7 +7,6 @@ import io.lattice.statemachine.apply.LogPosition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Queues the proposals (batches of client commands) that followers have forwarded to the leader,
@@ -21,7 +20,6 @@ public final class ForwardedQueue {
 
     private final ArrayDeque<Forwarded> waiting = new ArrayDeque<>();
     private int commands;
-    private int hurried;
 
     /// The total number of proposals that were added; `left` counts those that were removed.
     private long came;
@@ -34,17 +32,10 @@ public final class ForwardedQueue {
     /// @param term the term in which the proposal was sent, and in which this node led when it
     ///     arrived
     /// @param from the follower's Raft identity
-    /// @param earlyCommands how many commands reached the follower while an earlier batch was in
-    ///     flight, as defined by [CommandQueue#takeEarly]
-    /// @param hurried whether some commands should not wait for a larger batch
     /// @param callback runs once
     public record Forwarded(
-            Proposal proposal,
-            long term,
-            String from,
-            int earlyCommands,
-            boolean hurried,
-            Consumer<ForwardReply> callback) {
+            Proposal proposal, long term, String from, Consumer<ForwardReply> callback) {
+
         int bytes() {
             return proposal.getSerializedSize();
         }
@@ -57,14 +48,12 @@ public final class ForwardedQueue {
         ///
         /// @param position the entry's position if the follower is known to have it on disk;
         ///     otherwise [LogPosition#NONE]
-        /// @param pauseNanos how long the follower should wait before it forwards its next proposal
-        void answerCommitted(LogPosition position, long pauseNanos) {
+        void answerCommitted(LogPosition position) {
             callback.accept(
                     ForwardReply.newBuilder()
                             .setResult(ForwardReply.Result.COMMITTED)
                             .setTerm(position.term())
                             .setIndex(Math.max(0, position.index()))
-                            .setPauseUs((int) TimeUnit.NANOSECONDS.toMicros(pauseNanos))
                             .build());
         }
 
@@ -82,11 +71,6 @@ public final class ForwardedQueue {
         return commands;
     }
 
-    /// Returns whether some queued proposal should not wait for a larger batch.
-    boolean isHurried() {
-        return hurried > 0;
-    }
-
     /// Returns a mark that stands for all proposals added so far.
     long mark() {
         return came;
@@ -100,7 +84,7 @@ public final class ForwardedQueue {
     void add(Forwarded forwarded) {
         came++;
         waiting.addLast(forwarded);
-        hurried += forwarded.hurried ? 1 : 0;
+
         commands += forwarded.proposal.getCommandsCount();
     }
 
@@ -134,7 +118,7 @@ public final class ForwardedQueue {
         Forwarded first = waiting.removeFirst();
         left++;
         commands -= first.proposal.getCommandsCount();
-        hurried -= first.hurried ? 1 : 0;
+
         return first;
     }
 }

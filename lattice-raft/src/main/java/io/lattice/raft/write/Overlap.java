@@ -2,7 +2,7 @@ package io.lattice.raft.write;
 
 import java.util.concurrent.TimeUnit;
 
-/// Decides whether a batch may start while earlier ones are in flight. A further batch costs CPU
+/// Decides whether a busy node's batch may start while earlier ones are in flight. A further batch costs CPU
 /// time, so batches overlap only where they spend their time waiting for the network or a disk.
 ///
 /// A follower stores one request with entries at a time. Entries that start faster than it stores
@@ -18,6 +18,9 @@ final class Overlap {
     static final long NEVER = Long.MAX_VALUE;
 
     static final int BATCHES_MAX = 8;
+
+    /// How soon a batch asks again while another thread is still sending the previous one.
+    static final long SENDING_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
     /// With this much data in flight, the time is not spent waiting, and memory has to stay
     /// bounded.

@@ -13,13 +13,6 @@ final class PendingProposal {
     final Proposal proposal;
     final List<Pending> pendings;
 
-    /// The number of early commands since the previous proposal was built; see
-    /// [CommandQueue#takeEarly].
-    final int earlyCommands;
-
-    /// Whether some of its commands should not wait for a larger batch.
-    final boolean hurried;
-
     final long beganNanos = System.nanoTime();
 
     /// Whether its outcome is unknown: it may be in the log, and this node would not be notified of
@@ -29,20 +22,15 @@ final class PendingProposal {
     /// The term in which it was appended or forwarded, if it was.
     long term;
 
-    /// How long the next proposal should wait after this one.
-    long pauseNanos;
-
-    /// The time at which it was applied, or at which it was created if it is not applied yet.
-    long appliedNanos = beganNanos;
+    /// Whether the thread that forwards it has handed it to the connection. That thread holds no lock.
+    volatile boolean sent;
 
     /// The leader to which it was forwarded; empty if it was not forwarded.
     String forwardedTo = "";
 
-    PendingProposal(Proposal proposal, List<Pending> pendings, int earlyCommands, boolean hurried) {
+    PendingProposal(Proposal proposal, List<Pending> pendings) {
         this.proposal = proposal;
         this.pendings = pendings;
-        this.earlyCommands = earlyCommands;
-        this.hurried = hurried;
     }
 
     /// Marks the outcome as unknown: no notification will say whether the entry of this term is in
@@ -72,9 +60,7 @@ final class PendingProposal {
                         ForwardRequest.newBuilder()
                                 .setProposal(proposal)
                                 .setRaftId(raftId)
-                                .setTerm(term)
-                                .setEarlyCommands(earlyCommands)
-                                .setMayWait(!hurried));
+                                .setTerm(term));
     }
 
     long sequence() {

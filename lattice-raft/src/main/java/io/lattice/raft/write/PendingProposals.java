@@ -55,12 +55,11 @@ final class PendingProposals {
     PendingProposal take(long bytesMax) {
         Proposal.Builder proposal =
                 Proposal.newBuilder().setOrigin(origin).setSequence(++lastSequence);
-        boolean hurried = waiting.isHurried();
+
         List<Pending> taken = waiting.takeInto(proposal, bytesMax);
         proposal.setSyncLater(
                 syncLater.getAsBoolean() && taken.stream().noneMatch(PendingProposals::needsSync));
-        PendingProposal own =
-                new PendingProposal(proposal.build(), taken, waiting.takeEarly(), hurried);
+        PendingProposal own = new PendingProposal(proposal.build(), taken);
         bySequence.put(own.sequence(), own);
         return own;
     }

@@ -6,13 +6,11 @@ import io.lattice.raft.peer.PeerSender;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// Implements the follower's half of a [Proposer]. It forwards the commands of this node's clients
-/// to the leader, with one proposal (a batch of commands) in flight at a time, unless [Overlap]
-/// allows more.
+/// to the leader, in proposals (batches of commands). [BatchTiming] decides how many are in flight.
 ///
 /// If the leader refuses one proposal and accepts the next, the refused commands take effect later
 /// than the accepted ones. None of them had a response yet, so their order is open, as in etcd.
@@ -61,10 +59,15 @@ final class ProposalForwarder {
         if (inFlight.isEmpty()) {
             return 0;
         }
-        long spacing = timing.proposalSpacing();
-        return spacing != Overlap.NEVER && Overlap.hasRoom(inFlight.size(), bytesInFlight())
-                ? Overlap.nanosToWait(spacing, inFlight.getLast().beganNanos, nowNanos)
-                : Overlap.NEVER;
+        long spacing = timing.proposalSpacing(nowNanos - inFlight.getFirst().beganNanos);
+        if (spacing == Overlap.NEVER || !Overlap.hasRoom(inFlight.size(), bytesInFlight())) {
+            return Overlap.NEVER;
+        }
+        PendingProposal newest = inFlight.getLast();
+        // The leader would refuse a proposal that a later one has overtaken.
+        return newest.sent
+                ? Overlap.nanosToWait(spacing, newest.beganNanos, nowNanos)
+                : Math.max(spacing, Overlap.SENDING_NANOS);
     }
 
     private long bytesInFlight() {
@@ -84,15 +87,17 @@ final class ProposalForwarder {
     /// @return a task that sends the proposal
     Runnable take(String leader, long term) {
         PendingProposal proposal = proposals.take();
-        timing.proposalBegan(proposal.pendings.size());
+
         proposal.term = term;
         proposal.forwardedTo = leader;
         inFlight.add(proposal);
-        return () ->
-                peers.send(
-                        leader,
-                        proposal.request(raft.raftId()),
-                        reply -> answered(proposal, reply));
+        timing.began(
+                proposal.pendings.size(),
+                inFlight.stream().mapToInt(sent -> sent.pendings.size()).sum());
+        return () -> {
+            peers.send(leader, proposal.request(raft.raftId()), reply -> answered(proposal, reply));
+            proposal.sent = true;
+        };
     }
 
     private void answered(PendingProposal proposal, @Nullable PeerReply reply) {
@@ -100,7 +105,7 @@ final class ProposalForwarder {
                 reply == null ? ForwardReply.Result.UNDECIDED : reply.getForward().getResult();
         if (reply != null && result == ForwardReply.Result.COMMITTED) {
             ForwardReply forward = reply.getForward();
-            notePause(proposal, forward);
+
             if (forward.getIndex() > 0) {
                 division.committed(new LogPosition(forward.getTerm(), forward.getIndex()));
             }
@@ -124,26 +129,10 @@ final class ProposalForwarder {
         }
     }
 
-    /// Records how long the next proposal should wait after this one is applied, which may already
-    /// have happened.
-    private void notePause(PendingProposal proposal, ForwardReply reply) {
-        long nanos = TimeUnit.MICROSECONDS.toNanos(reply.getPauseUs());
-        lock.lock();
-        try {
-            proposal.pauseNanos = nanos;
-            if (!proposals.isRegistered(proposal) && inFlight.isEmpty()) {
-                timing.pause(nanos, proposal.appliedNanos);
-            }
-        } finally {
-            lock.unlock();
-        }
-    }
-
     /// Records that a proposal of this node was applied locally.
     void applied(PendingProposal proposal) {
         if (inFlight.remove(proposal)) {
-            proposal.appliedNanos = System.nanoTime();
-            timing.proposalEnded(proposal.beganNanos, proposal.pauseNanos, proposal.appliedNanos);
+            timing.proposalEnded(proposal.beganNanos, System.nanoTime());
         }
     }
 

@@ -20,11 +20,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. The
-/// leader has one entry in flight at a time, unless its followers are far away ([Overlap]). The
-/// commands that queue up meanwhile form the next entry, up to the limits in [WriteSettings]. A
-/// lone writer's command is sent immediately. With many writers, [BatchTiming] briefly delays the
-/// entry, so that more commands share its fsync.
+/// Batches concurrent mutations into Raft log entries, and delivers each outcome to its caller. While few
+/// commands are in flight, each is sent at once. With many writers, the commands that queue up during one entry
+/// form the next, up to the limits in [WriteSettings]. [BatchTiming] decides between the two.
 ///
 /// A node sends its commands in a [Proposal], which carries a sequence number and the origin, a
 /// random id of the process. The leader combines its own proposal and those that other nodes have
@@ -163,7 +161,7 @@ public final class Proposer {
         try {
             if (stopped) {
                 refused = ProposalFailure.STOPPED;
-            } else if (!full && waiting.add(pending, hasOwnUnderWay(), now)) {
+            } else if (!full && waiting.add(pending)) {
                 alone = takeAlone();
             } else {
                 refused = ProposalFailure.TOO_MANY_REQUESTS;
@@ -212,13 +210,13 @@ public final class Proposer {
 
     /// Returns a task that lets the calling thread send a lone command itself, if no other command
     /// is expected to share its batch. A thread hand-off would account for a tenth of a single
-    /// writer's latency. Submitting is quick in this case: with no other entry in flight, Ratis'
-    /// queues have space and its locks are free.
+    /// writer's latency. Submitting is quick in this case: with few entries in flight, Ratis'
+    /// queues have space and its locks are held only briefly.
     ///
     /// In all other cases, leaves the work to the submitter and returns null. The caller holds the
     /// lock, and runs the returned task without it.
     private @Nullable Runnable takeAlone() {
-        Runnable alone = commands() == 1 && !isUnderWay() ? takeWork() : null;
+        Runnable alone = commands() == 1 ? takeWork() : null;
         if (alone == null) {
             submitter.wake();
         }
@@ -227,11 +225,6 @@ public final class Proposer {
 
     private boolean isUnderWay() {
         return entries.isInFlight() || forwarder.isInFlight();
-    }
-
-    /// Returns whether commands of this node's clients are in flight.
-    private boolean hasOwnUnderWay() {
-        return forwarder.isInFlight() || entries.hasOwnInFlight();
     }
 
     /// Returns the number of queued commands, local and forwarded, that are available for the next
@@ -300,17 +293,7 @@ public final class Proposer {
         long now = System.nanoTime();
         return Math.max(
                 leads ? entries.nanosUntilRoom(now) : forwarder.nanosUntilRoom(now),
-                timing.nanosToWait(leads, commands(), isHurried(), now));
-    }
-
-    /// Returns whether some queued command should not wait for a larger batch.
-    boolean isHurried() {
-        lock.lock();
-        try {
-            return waiting.isHurried() || entries.isHurried();
-        } finally {
-            lock.unlock();
-        }
+                timing.nanosToWait(commands(), now));
     }
 
     /// Notifies the followers of a committed entry that is about to be applied on this node. Called
@@ -324,10 +307,10 @@ public final class Proposer {
     public void applied(LogPosition position, CommandBatch batch, List<List<Outcome>> outcomes) {
         List<Forwarded> answered;
         List<Runnable> completed = new ArrayList<>();
-        long pauseNanos;
+
         lock.lock();
         try {
-            pauseNanos = timing.nanosForOthers();
+
             answered = entries.applied(batch);
             for (int i = 0; i < batch.getProposalsCount(); i++) {
                 Proposal proposal = batch.getProposals(i);
@@ -346,7 +329,7 @@ public final class Proposer {
         }
         completed.forEach(Runnable::run);
         for (Forwarded f : answered) {
-            f.answerCommitted(LogPosition.NONE, pauseNanos);
+            f.answerCommitted(LogPosition.NONE);
         }
         advanced(position);
     }

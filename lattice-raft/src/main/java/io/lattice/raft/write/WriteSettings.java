@@ -8,7 +8,7 @@ import java.time.Duration;
 /// @param batchCommandsMax the maximum number of commands in one log entry
 /// @param batchBytesMax the maximum size in bytes of the encoded commands in one log entry; a
 ///     single larger command still gets an entry of its own
-/// @param batchWaitMax how long a batch may wait for more commands of a steady stream; 0 disables
+/// @param batchWaitMax how long a busy node's batch may wait for more commands; 0 disables
 ///     this wait
 /// @param queueCommandsMax the number of queued commands at which further ones are refused
 /// @param queueBytesMax the encoded size in bytes of the queued commands at which further ones are

@@ -102,15 +102,14 @@ public final class FakePeers implements PeerSender {
                             .build());
         }
 
-        public void committed(long term, long index, int pauseUs) {
+        public void committed(long term, long index) {
             callback.accept(
                     PeerReply.newBuilder()
                             .setForward(
                                     ForwardReply.newBuilder()
                                             .setResult(ForwardReply.Result.COMMITTED)
                                             .setTerm(term)
-                                            .setIndex(index)
-                                            .setPauseUs(pauseUs))
+                                            .setIndex(index))
                             .build());
         }
 

@@ -42,6 +42,7 @@ class PeerClientTest {
                                                 .build(),
                                 Duration.ofMillis(electionMs),
                                 clock::get,
+                                () -> {},
                                 () -> {})) {
             client.send(
                     PeerRequest.newBuilder()

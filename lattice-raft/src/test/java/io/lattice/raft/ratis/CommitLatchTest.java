@@ -40,7 +40,7 @@ class CommitLatchTest {
     }
 
     @Test
-    void onlyTheNewestIsKept() {
+    void onlyTheNewestOnDiskIsTaken() {
         tell(11);
         tell(12);
         stored = 12;
@@ -60,5 +60,16 @@ class CommitLatchTest {
         latch.release();
 
         assertThat(taken).containsExactly(10L, 12L);
+    }
+
+    @Test
+    void anEntryDoesNotWaitForALaterOneToBeStored() {
+        tell(11);
+        tell(12);
+
+        stored = 11;
+        latch.release();
+
+        assertThat(taken).containsExactly(11L);
     }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class BatchPacerTest {
     private static final long MS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final BatchPacer pacer = new BatchPacer();
+    private final BatchPacer pacer = new BatchPacer(8 * MS);
     private long now = System.nanoTime();
 
     /// One batch of a given size, sent and answered.

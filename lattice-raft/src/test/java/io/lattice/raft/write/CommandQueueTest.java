@@ -21,7 +21,7 @@ class CommandQueueTest {
     private static final int BATCH_BYTES = 1 << 20;
 
     private final CommandQueue queue = new CommandQueue(settings(Duration.ofMillis(8)));
-    private final long now = System.nanoTime();
+
     private long nextNumber;
 
     @Test
@@ -62,8 +62,8 @@ class CommandQueueTest {
     void whoFillsTheQueueIsRefusedAndOthersAreNot() {
         addAll(FLOOD, CAPACITY, 10);
 
-        assertThat(queue.add(pending(FLOOD, 10), false, now)).isFalse();
-        assertThat(queue.add(pending(QUIET, 10), false, now)).isTrue();
+        assertThat(queue.add(pending(FLOOD, 10))).isFalse();
+        assertThat(queue.add(pending(QUIET, 10))).isTrue();
         assertThat(queue.size()).isEqualTo(CAPACITY + 1);
     }
 
@@ -103,95 +103,6 @@ class CommandQueueTest {
     }
 
     @Test
-    void earlyIsWhatComesWhileOthersOfItsTenantAreUnderWay() {
-        addAll(FLOOD, 1, 10);
-        take();
-
-        addAll(FLOOD, 2, 10, true);
-        addAll(QUIET, 3, 10, true);
-        addAll(0, 4, 10, true);
-        assertThat(queue.takeEarly()).isEqualTo(2);
-        assertThat(queue.takeEarly()).isZero();
-
-        take();
-        addAll(FLOOD, 1, 10, false);
-        addAll(QUIET, 1, 10, true);
-        assertThat(queue.takeEarly()).isOne();
-    }
-
-    @Test
-    void onlyTenantsWithAStreamWaitForMore() {
-        makeStream(FLOOD);
-        assertThat(queue.isHurried()).isFalse();
-        addAll(FLOOD, 3, 10);
-        addAll(0, 1, 10);
-        assertThat(queue.isHurried()).isFalse();
-
-        addAll(QUIET, 2, 10);
-
-        assertThat(queue.isHurried()).isTrue();
-        take();
-        assertThat(queue.isHurried()).isFalse();
-    }
-
-    @Test
-    void whatIsTooLateHurriesNobody() {
-        addAll(QUIET, 2, 10);
-
-        queue.removeLate(0);
-        assertThat(queue.isHurried()).isTrue();
-        queue.removeLate(1);
-        assertThat(queue.isHurried()).isFalse();
-
-        addAll(QUIET, 2, 10);
-        queue.removeAll();
-        assertThat(queue.isHurried()).isFalse();
-    }
-
-    @Test
-    void whatIsPutBackHurries() {
-        makeStream(FLOOD);
-        addAll(FLOOD, 3, 10);
-        List<Pending> taken = take();
-        assertThat(queue.isHurried()).isFalse();
-
-        queue.putBack(taken);
-
-        assertThat(queue.isHurried()).isTrue();
-        take();
-        assertThat(queue.isHurried()).isFalse();
-    }
-
-    @Test
-    void everythingHurriesWhereNothingMayWait() {
-        CommandQueue hurried = new CommandQueue(settings(Duration.ZERO));
-
-        assertThat(hurried.isHurried()).isTrue();
-    }
-
-    @Test
-    void ofAStreamAllIsEarlyThatComesWhileAnythingIsUnderWay() {
-        makeStream(FLOOD);
-        queue.takeEarly();
-        addAll(QUIET, 1, 10);
-        take();
-
-        addAll(FLOOD, 1, 10, true);
-        addAll(FLOOD, 1, 10, false);
-
-        assertThat(queue.takeEarly()).isOne();
-    }
-
-    private void makeStream(int keyspace) {
-        addAll(keyspace, 1, 10);
-        for (int i = 0; i < 5; i++) {
-            take();
-            addAll(keyspace, 1, 10, true);
-        }
-        take();
-    }
-
-    @Test
     void nothingIsLostOrReorderedWhateverHappens() {
         long seed = Long.getLong("queue.seed", System.nanoTime());
         System.out.println("CommandQueueTest: -Dqueue.seed=" + seed);
@@ -202,7 +113,7 @@ class CommandQueueTest {
             switch (random.nextInt(4)) {
                 case 0, 1 -> {
                     Pending next = pending(random.nextInt(5), 1 + random.nextInt(20_000));
-                    if (queue.add(next, random.nextBoolean(), now)) {
+                    if (queue.add(next)) {
                         added.add(next);
                     }
                 }
@@ -224,9 +135,7 @@ class CommandQueueTest {
         while (!queue.isEmpty()) {
             left.addAll(take());
         }
-        assertThat(queue.isHurried()).as("with nothing there").isFalse();
         addAll(7, 1, 10);
-        assertThat(queue.isHurried()).as("with a new tenant").isTrue();
         addAll(0, 1, 10);
         queue.putBack(take());
         addAll(FLOOD, 3, 10);
@@ -237,12 +146,9 @@ class CommandQueueTest {
     }
 
     private void addAll(int keyspace, int count, int bytes) {
-        addAll(keyspace, count, bytes, false);
-    }
 
-    private void addAll(int keyspace, int count, int bytes, boolean underWay) {
         for (int i = 0; i < count; i++) {
-            assertThat(queue.add(pending(keyspace, bytes), underWay, now)).isTrue();
+            assertThat(queue.add(pending(keyspace, bytes))).isTrue();
         }
     }
 

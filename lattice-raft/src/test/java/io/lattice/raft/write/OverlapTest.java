@@ -16,7 +16,7 @@ class OverlapTest {
     }
 
     @Test
-    void entriesForNearFollowersNeverOverlapHoweverSlowTheyAre() {
+    void aBusyLeadersEntriesForNearFollowersNeverOverlapHoweverSlowTheyAre() {
         end(1_000, 50 * MS);
 
         assertThat(overlap.entrySpacing(MS / 5)).isEqualTo(Overlap.NEVER);
@@ -31,7 +31,7 @@ class OverlapTest {
     }
 
     @Test
-    void proposalsOverlapOnlyWhileEvenTheFastestIsSlow() {
+    void aBusyFollowersProposalsOverlapOnlyWhileEvenTheFastestIsSlow() {
         end(1_000, 16 * MS);
         assertThat(overlap.proposalSpacing()).isEqualTo(16 * MS / Overlap.BATCHES_MAX);
 

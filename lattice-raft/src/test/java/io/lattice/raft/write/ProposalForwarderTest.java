@@ -37,19 +37,21 @@ class ProposalForwarderTest {
     void followFromAfar() {
         raft.follows("n2", 3);
         for (int i = 0; i < 1_000; i++) {
-            timing.proposalEnded(0, 0, ROUND_NANOS);
+            timing.proposalEnded(0, ROUND_NANOS);
         }
     }
 
     private void forward(String key) {
+        take(key).run();
+    }
+
+    private Runnable take(String key) {
         assertThat(
                         waiting.add(
                                 new CommandQueue.Pending(
-                                        ProposerFixture.put(key, 1), ++deadline, null),
-                                false,
-                                0))
+                                        ProposerFixture.put(key, 1), ++deadline, null)))
                 .isTrue();
-        forwarder.take("n2", 3).run();
+        return forwarder.take("n2", 3);
     }
 
     private long nanosUntilRoomLater() {
@@ -64,6 +66,16 @@ class ProposalForwarderTest {
         }
 
         assertThat(nanosUntilRoomLater()).isEqualTo(Overlap.NEVER);
+    }
+
+    @Test
+    void aProposalDoesNotOvertakeOneThatIsStillBeingSent() {
+        Runnable sending = take("a");
+        assertThat(nanosUntilRoomLater()).isPositive();
+
+        sending.run();
+
+        assertThat(nanosUntilRoomLater()).isZero();
     }
 
     @Test

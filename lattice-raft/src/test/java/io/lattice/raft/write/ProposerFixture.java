@@ -11,7 +11,6 @@ import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.raft.peer.FakePeers;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,17 +35,14 @@ abstract class ProposerFixture {
     private long lastIndex = 10;
 
     ProposerFixture() {
-        this(TestSettings.BATCH_WAIT_MAX);
-    }
 
-    ProposerFixture(Duration batchWaitMax) {
         proposer =
                 new Proposer(
                         standing,
                         peers,
                         sink,
                         notifier,
-                        TestSettings.writes(batchWaitMax),
+                        TestSettings.writes(TestSettings.BATCH_WAIT_MAX),
                         Runnable::run,
                         ORIGIN);
     }
@@ -62,12 +58,9 @@ abstract class ProposerFixture {
     }
 
     static Command put(String key, int valueBytes) {
-        return put(TENANT, key, valueBytes);
-    }
 
-    private static Command put(int keyspace, String key, int valueBytes) {
         return Command.newBuilder()
-                .setKeyspace(keyspace)
+                .setKeyspace(TENANT)
                 .setPut(
                         PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8(key))
@@ -81,16 +74,9 @@ abstract class ProposerFixture {
 
     /// What the caller is told ends up in `told` as the key and the outcome, which names the key that it is for.
     void propose(String key, int valueBytes) {
-        propose(TENANT, key, valueBytes);
-    }
 
-    void proposeFor(int keyspace, String key) {
-        propose(keyspace, key, 1);
-    }
-
-    private void propose(int keyspace, String key, int valueBytes) {
         proposer.propose(
-                put(keyspace, key, valueBytes),
+                put(key, valueBytes),
                 new Proposer.Completion() {
                     @Override
                     public void done(Outcome outcome) {
@@ -165,26 +151,20 @@ abstract class ProposerFixture {
 
     /// Another node's, sent in a term.
     void forward(long term, long sequence, String key) {
-        forward(term, sequence, key, false);
-    }
-
-    /// @param mayWait whether it is of tenants that have a stream
-    void forward(long term, long sequence, String key, boolean mayWait) {
-        forward(term, foreign(sequence, key), mayWait);
+        forward(term, foreign(sequence, key));
     }
 
     /// With a value of so many bytes.
     void forwardLarge(long sequence, String key, int valueBytes) {
-        forward(standing.term(), foreign(sequence, key, valueBytes), false);
+        forward(standing.term(), foreign(sequence, key, valueBytes));
     }
 
-    private void forward(long term, Proposal proposal, boolean mayWait) {
+    private void forward(long term, Proposal proposal) {
         proposer.forward(
                 ForwardRequest.newBuilder()
                         .setProposal(proposal)
                         .setRaftId("n2~1")
                         .setTerm(term)
-                        .setMayWait(mayWait)
                         .build(),
                 reply -> {
                     forwards.add(reply.getResult());

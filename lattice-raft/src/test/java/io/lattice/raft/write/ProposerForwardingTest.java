@@ -16,20 +16,16 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ProposerForwardingTest extends ProposerFixture {
     @Test
-    void aFollowerForwardsToTheLeaderOneProposalAtATime() {
+    void aFollowerForwardsItsCommandsInOrder() {
         standing.follows("n2", 5);
-        propose("a");
-        Proposal first = peers.next("n2").proposal();
-        propose("b");
-        propose("c");
+        List.of("a", "b", "c").forEach(this::propose);
 
-        apply(batch(first));
+        while (told.size() < 3) {
+            Proposal next = peers.next("n2").proposal();
+            assertThat(next.getOrigin()).isEqualTo(ORIGIN);
+            apply(batch(next));
+        }
 
-        Proposal second = peers.next("n2").proposal();
-        assertThat(first.getOrigin()).isEqualTo(ORIGIN);
-        assertThat(second.getCommandsList().stream().map(FakeDivision.Submitted::key))
-                .containsExactly("b", "c");
-        apply(batch(second));
         assertThat(told).containsExactly("a gets a", "b gets b", "c gets c");
         assertThat(sink.isQuiet()).isTrue();
     }
@@ -53,7 +49,7 @@ class ProposerForwardingTest extends ProposerFixture {
         propose("a");
         FakePeers.Asked asked = peers.next("n2");
 
-        asked.committed(5, 17, 0);
+        asked.committed(5, 17);
 
         assertThat(sink.learned).containsExactly(new LogPosition(5, 17));
         assertThat(told).as("not applied here yet").isEmpty();
@@ -336,5 +332,16 @@ class ProposerForwardingTest extends ProposerFixture {
         sink.next().undecided(5);
         assertThat(forwards)
                 .containsExactly(ForwardReply.Result.NOT_APPENDED, ForwardReply.Result.UNDECIDED);
+    }
+
+    @Test
+    void othersHearOfACommitEvenIfTheNextEntryFollowsAtOnce() {
+        propose("a");
+        CommandBatch entry = sink.next().batch();
+        propose("b");
+
+        commit(entry);
+
+        assertThat(notifier.announced).containsExactly(new LogPosition(standing.term(), 11));
     }
 }

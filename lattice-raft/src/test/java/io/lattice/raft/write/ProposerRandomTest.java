@@ -31,7 +31,6 @@ class ProposerRandomTest {
     private static final int SEEDS = 30;
     private static final int STEPS = 120;
     private static final long ORIGIN = 42;
-    private static final int PAUSE_US = 2_000;
 
     static LongStream seeds() {
         return Seeds.several(SEEDS);
@@ -167,10 +166,10 @@ class ProposerRandomTest {
             switch (fate) {
                 case 0 -> {
                     apply(batch);
-                    asked.committed(0, 0, random.nextInt(3) * PAUSE_US);
+                    asked.committed(0, 0);
                 }
                 case 1 -> {
-                    asked.committed(standing.term(), lastIndex + 1, random.nextInt(3) * PAUSE_US);
+                    asked.committed(standing.term(), lastIndex + 1);
                     apply(batch);
                 }
                 case 2 -> {

@@ -26,7 +26,7 @@ class ProposerTest extends ProposerFixture {
     }
 
     @Test
-    void allThatWaitsWhileAnEntryIsUnderWayBecomesTheNextOne() {
+    void allThatWaitsWhileAnEntryIsSubmittedBecomesTheNextOne() {
         propose("a");
         FakeDivision.Submitted first = sink.next();
         propose("b");
@@ -202,13 +202,11 @@ class ProposerTest extends ProposerFixture {
         propose("a");
         FakeDivision.Submitted silent = sink.next();
         silent.beginAppend(5);
-        propose("b");
 
-        // Before b's own deadline, but after the entry's.
         proposer.tick(afterTimeout());
         propose("c");
 
-        assertThat(sink.next().keys()).doesNotContain("a");
+        assertThat(sink.next().keys()).containsExactly("c");
         assertThat(told).contains("a TIMED_OUT");
         apply(5, silent.batch());
         assertThat(told).doesNotContain("a gets a");

@@ -5,6 +5,7 @@ import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.groups.GroupClient;
 import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.NodeState;
+import io.lattice.raft.polls.PeriodicTask;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -28,8 +29,13 @@ public final class IdentityExchange implements AutoCloseable {
     private final LiveTenants tenants;
     private final GroupClient groups;
     private final Set<String> heard = new HashSet<>();
-    private final Thread thread =
-            Thread.ofVirtual().name("lattice-identities").unstarted(this::poll);
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-identities"),
+                    () -> PAUSE,
+                    this::poll,
+                    e -> LOG.warn("the other nodes are asked again for their revocations", e));
+    private long rounds;
 
     public IdentityExchange(
             String nodeId,
@@ -47,25 +53,14 @@ public final class IdentityExchange implements AutoCloseable {
     /// Asks the other nodes once, for up to two seconds, and then goes on in the background.
     public void start() throws InterruptedException {
         ask();
-        thread.start();
+        polling.start();
     }
 
-    private void poll() {
-        try {
-            for (long round = 1; ; round++) {
-                Thread.sleep(PAUSE);
-                if (round % ROUNDS_BETWEEN == 0) {
-                    heard.clear();
-                }
-                try {
-                    ask();
-                } catch (RuntimeException e) {
-                    LOG.warn("the other nodes are asked again for their revocations", e);
-                }
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
+    private void poll() throws InterruptedException {
+        if (++rounds % ROUNDS_BETWEEN == 0) {
+            heard.clear();
         }
+        ask();
     }
 
     private void ask() throws InterruptedException {
@@ -86,6 +81,6 @@ public final class IdentityExchange implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        polling.stop();
     }
 }

@@ -8,6 +8,7 @@ import io.lattice.proto.peer.GreetRequest;
 import io.lattice.proto.peer.Life;
 import io.lattice.proto.peer.NodeState;
 import io.lattice.raft.ClusterLife;
+import io.lattice.raft.polls.PeriodicTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,7 +47,12 @@ public final class LifeKeeper implements AutoCloseable {
     private final ClusterLife life;
     private final ManifestSource manifests;
     private final GroupCalls groups;
-    private final Thread thread = Thread.ofVirtual().name("lattice-life").unstarted(this::poll);
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-life"),
+                    this::pause,
+                    this::poll,
+                    e -> LOG.warn("the other nodes are asked again for their life", e));
 
     /// The life that each of this node's logs would stand for, by group.
     private final Map<String, Life> logs = new ConcurrentHashMap<>();
@@ -189,18 +195,19 @@ public final class LifeKeeper implements AutoCloseable {
     public synchronized void start() {
         started = true;
         save();
-        thread.start();
+        polling.startNow();
     }
 
-    private void poll() {
-        try {
-            while (isPlaced() || !life.current().getSealed()) {
-                round();
-                Thread.sleep(life.id().isEmpty() ? UNKNOWN_PAUSE : POLL_PAUSE);
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
+    private void poll() throws InterruptedException {
+        if (isPlaced() || !life.current().getSealed()) {
+            round();
+        } else {
+            polling.stop();
         }
+    }
+
+    private Duration pause() {
+        return life.id().isEmpty() ? UNKNOWN_PAUSE : POLL_PAUSE;
     }
 
     /// A cluster's own catalog names its life, so only the seal needs a poll there.
@@ -258,6 +265,6 @@ public final class LifeKeeper implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        polling.stop();
     }
 }

@@ -19,13 +19,13 @@ import io.lattice.proto.peer.ReadCatalogRequest;
 import io.lattice.proto.peer.WriteCatalogRequest;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -60,11 +60,17 @@ public final class OwnCatalog implements FollowedCatalog {
     /// poll may ask for it without a pause.
     private final Lock reading = new ReentrantLock(true);
 
-    private final Thread thread = Thread.ofVirtual().name("lattice-catalog").unstarted(this::poll);
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-catalog"),
+                    this::pause,
+                    this::poll,
+                    e -> LOG.error("the catalog cannot be followed at the moment", e));
+    private long polledNanos = System.nanoTime();
     private volatile long confirmedNanos = System.nanoTime() - FRESH.toNanos();
 
-    /// Ends the pause of the poll early.
-    private final Semaphore wanted = new Semaphore(0);
+    /// Whether a call waits for the next poll to read the catalog.
+    private final AtomicBoolean wanted = new AtomicBoolean();
 
     /// The latest revision that was taken up or refused. Written under [#reading].
     private volatile long examinedRevision;
@@ -150,7 +156,7 @@ public final class OwnCatalog implements FollowedCatalog {
             var _ = groups.greet(manifest.current().nodes().values(), true, POLL_PAUSE);
         }
         manifest.startSaving();
-        thread.start();
+        polling.startNow();
     }
 
     private void takeUpStored(GroupHandle member) throws IOException {
@@ -187,37 +193,29 @@ public final class OwnCatalog implements FollowedCatalog {
                                 || System.nanoTime() - confirmedNanos < POLL_PAUSE.toNanos()
                                 || !manifest.rivals().isEmpty());
         if (!current) {
-            wanted.release();
+            wanted.set(true);
+            polling.runNow();
         }
         return current;
     }
 
-    private void poll() {
-        boolean asked = false;
-        try {
-            while (true) {
-                long nextNanos = System.nanoTime() + POLL_PAUSE.toNanos();
-                try {
-                    manifest.expireRivals();
-                    GroupHandle member = firstGroup.get();
-                    if (member != null && storedRevision(member) > examinedRevision) {
-                        takeUpStored(member);
-                    }
-                    if (asked || needsPoll()) {
-                        catchUp();
-                    }
-                } catch (IOException | RuntimeException e) {
-                    LOG.error("the catalog cannot be followed at the moment", e);
-                }
-                // While the first group is away, a read is always in flight. A group that returns
-                // empty
-                // is therefore disputed as soon as it has a leader.
-                asked = wanted.tryAcquire(nextNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-                wanted.drainPermits();
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
+    private void poll() throws IOException, InterruptedException {
+        polledNanos = System.nanoTime();
+        boolean asked = wanted.getAndSet(false);
+        manifest.expireRivals();
+        GroupHandle member = firstGroup.get();
+        if (member != null && storedRevision(member) > examinedRevision) {
+            takeUpStored(member);
         }
+        if (asked || needsPoll()) {
+            catchUp();
+        }
+    }
+
+    /// The time of a poll counts as pause, so a read is always in flight while the first group is away. A group that
+    /// returns empty is therefore disputed as soon as it has a leader.
+    private Duration pause() {
+        return POLL_PAUSE.minusNanos(System.nanoTime() - polledNanos);
     }
 
     /// Reads the catalog. While the first group is away, takes up the latest copy among the other
@@ -404,6 +402,6 @@ public final class OwnCatalog implements FollowedCatalog {
 
     @Override
     public void stop() {
-        thread.interrupt();
+        polling.stop();
     }
 }

@@ -3,6 +3,7 @@ package io.lattice.server.catalog;
 import com.google.common.collect.Comparators;
 import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.gateway.admission.LiveTenants;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.placement.AccessChanges;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -18,8 +19,16 @@ public final class RememberedRevocations implements AutoCloseable {
     private final ManifestSource source;
     private final LiveTenants tenants;
     private final AccessChanges access;
-    private final Thread thread =
-            Thread.ofVirtual().name("lattice-revocations").unstarted(this::poll);
+    private Duration pause = PAUSE;
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-revocations"),
+                    () -> pause,
+                    this::poll,
+                    e ->
+                            LOG.warn(
+                                    "some revocations are not stored yet, so backups lack them: {}",
+                                    e.toString()));
 
     public RememberedRevocations(ManifestSource source, LiveTenants tenants, AccessChanges access) {
         this.source = source;
@@ -28,40 +37,21 @@ public final class RememberedRevocations implements AutoCloseable {
     }
 
     public void start() {
-        thread.start();
+        polling.start();
     }
 
-    private void poll() {
-        Duration pause = PAUSE;
-        try {
-            while (true) {
-                Thread.sleep(pause);
-                if (source.current()
-                        .access()
-                        .revoked()
-                        .containsAll(tenants.get().access().revoked())) {
-                    pause = PAUSE;
-                } else {
-                    store();
-                    pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
-                }
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
+    private void poll() throws InterruptedException {
+        if (source.current().access().revoked().containsAll(tenants.get().access().revoked())) {
+            pause = PAUSE;
+            return;
         }
-    }
-
-    private void store() throws InterruptedException {
-        try {
-            access.storeRemembered(() ->
-                    source instanceof CatalogManifest own && own.held().documents().isEmpty());
-        } catch (RuntimeException e) {
-            LOG.warn("some revocations are not stored yet, so backups lack them: {}", e.toString());
-        }
+        pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
+        access.storeRemembered(
+                () -> source instanceof CatalogManifest own && own.held().documents().isEmpty());
     }
 
     @Override
     public void close() {
-        thread.interrupt();
+        polling.stop();
     }
 }

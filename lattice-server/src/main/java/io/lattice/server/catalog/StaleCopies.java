@@ -13,6 +13,7 @@ import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.storage.FileTrees;
@@ -27,8 +28,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,9 +50,13 @@ public final class StaleCopies implements AutoCloseable {
     private final CatalogManifest manifests;
     private final Blocking.Work<Boolean> readsCatalog;
     private final GroupCalls groups;
-    private final Semaphore opened = new Semaphore(0);
-    private final Thread thread =
-            Thread.ofVirtual().name("lattice-stale-copies").unstarted(this::run);
+
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-stale-copies"),
+                    () -> PAUSE,
+                    this::round,
+                    e -> LOG.warn("the groups are asked again for later copies", e));
 
     /// The folders that a restore has left for this start. A group among them was restored to the same point
     /// as this node's groups, so nothing waits for it.
@@ -107,7 +110,7 @@ public final class StaleCopies implements AutoCloseable {
         if (logId != 0 && compared.getOrDefault(group, 0L) != logId) {
             awaited.remove(group);
             uncompared.put(group, logId);
-            opened.release();
+            polling.runNow();
         }
     }
 
@@ -134,22 +137,7 @@ public final class StaleCopies implements AutoCloseable {
     /// Makes the first round. The node must have locked its data directory, and taken up the catalog.
     public void start() throws InterruptedException {
         round();
-        thread.start();
-    }
-
-    private void run() {
-        try {
-            while (true) {
-                var _ = opened.tryAcquire(PAUSE.toNanos(), TimeUnit.NANOSECONDS);
-                try {
-                    round();
-                } catch (RuntimeException e) {
-                    LOG.warn("the groups are asked again for later copies", e);
-                }
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
-        }
+        polling.start();
     }
 
     /// Makes one round of the poll. Only one thread at a time may call this.
@@ -312,6 +300,6 @@ public final class StaleCopies implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        polling.stop();
     }
 }

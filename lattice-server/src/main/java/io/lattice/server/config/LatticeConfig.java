@@ -473,7 +473,7 @@ public record LatticeConfig(
     ///
     /// @param maxBatchBytes the maximum encoded size of a batch; a larger command is sent alone
     /// @param maxBatchCommands the maximum number of commands in a batch
-    /// @param maxWait how long a batch may wait for more commands when writes arrive steadily; 0
+    /// @param maxWait how long a batch may wait for more commands on a busy node; 0
     ///     disables waiting
     /// @param queueCapacity the maximum number of queued commands; further ones are rejected with
     ///     "too many requests"

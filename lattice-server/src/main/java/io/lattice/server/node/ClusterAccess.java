@@ -29,6 +29,7 @@ import io.lattice.raft.NodeChannels;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.BackupHandlers;
 import io.lattice.server.admin.TenantDirectory;
@@ -95,8 +96,12 @@ final class ClusterAccess implements AutoCloseable {
     private final @Nullable StaleCopies staleCopies;
     private final @Nullable SavedAccessLoader savedAccess;
     private final SpareRestores spareRestores;
-    private final Thread balancing =
-            Thread.ofVirtual().name("lattice-balance").unstarted(this::balance);
+    private final PeriodicTask balancing =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-balance"),
+                    () -> BALANCE_PAUSE,
+                    this::balance,
+                    e -> LOG.warn("balancing is tried again", e));
 
     /// The groups of this node. There are none until [#offer].
     private volatile @Nullable HostedGroups groups;
@@ -372,22 +377,11 @@ final class ClusterAccess implements AutoCloseable {
         }
     }
 
-    private void balance() {
-        try {
-            while (true) {
-                Thread.sleep(BALANCE_PAUSE);
-                Set<String> names = manifests.source().current().groups().keySet();
-                GroupHandle first = served(lifeKeeper.firstGroup());
-                try {
-                    if (names.size() > 1 && first != null && first.view().isReadyLeader()) {
-                        parts.balancer().step();
-                    }
-                } catch (RuntimeException e) {
-                    LOG.warn("balancing is tried again", e);
-                }
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
+    private void balance() throws InterruptedException {
+        Set<String> names = manifests.source().current().groups().keySet();
+        GroupHandle first = served(lifeKeeper.firstGroup());
+        if (names.size() > 1 && first != null && first.view().isReadyLeader()) {
+            parts.balancer().step();
         }
     }
 
@@ -431,7 +425,7 @@ final class ClusterAccess implements AutoCloseable {
 
     @Override
     public void close() {
-        balancing.interrupt();
+        balancing.stop();
         if (staleCopies != null) {
             staleCopies.close();
         }

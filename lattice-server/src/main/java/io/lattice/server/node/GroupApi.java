@@ -38,6 +38,7 @@ import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.watch.WatchContext;
 import io.lattice.gateway.watch.WatchService;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.admin.AdminService;
 import io.lattice.server.adoption.ClientRelay;
 import io.lattice.server.adoption.FollowedTenants;

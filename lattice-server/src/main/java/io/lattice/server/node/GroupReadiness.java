@@ -1,11 +1,11 @@
 package io.lattice.server.node;
 
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.ProposalFailure;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class GroupReadiness {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReadiness.class);
 
-    private static final long POLL_MS = 50;
+    private static final Duration PAUSE = Duration.ofMillis(50);
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /// The minimum time without a leader before the group is served anyway. A leader retries a
@@ -40,11 +40,10 @@ final class GroupReadiness {
     private final String group;
     private final GroupHandle raft;
     private final long leaderlessNanos;
-    private final ScheduledExecutorService scheduler;
+    private final PeriodicTask polling;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final AtomicBoolean afterReadIndex = new AtomicBoolean();
     private final long beganNanos = System.nanoTime();
-    private volatile boolean closed;
 
     // Accessed only by the poll that is running.
     private long leaderSeenNanos = beganNanos;
@@ -62,7 +61,13 @@ final class GroupReadiness {
         this.group = group;
         this.raft = raft;
         this.leaderlessNanos = Math.max(LEADERLESS_MIN.toNanos(), 4 * electionTimeoutMax.toNanos());
-        this.scheduler = scheduler;
+        // The Ratis division may close concurrently.
+        this.polling =
+                new PeriodicTask(
+                        scheduler,
+                        () -> PAUSE,
+                        this::poll,
+                        e -> LOG.debug("group {} could not be checked", group, e));
     }
 
     /// Returns a future that completes when the group can be served. It never completes if this
@@ -77,36 +82,24 @@ final class GroupReadiness {
 
     /// Starts polling.
     void start() {
-        poll();
+        polling.startNow();
     }
 
     /// Stops polling.
     void close() {
-        closed = true;
+        polling.stop();
     }
 
     private void poll() {
-        if (closed || isReady()) {
-            return;
+        if (afterReadIndex.compareAndSet(false, true)) {
+            raft.readIndex()
+                    .await(System.nanoTime() + FENCE_NANOS, this::becomeReady, this::askAgain);
         }
-        try {
-            if (afterReadIndex.compareAndSet(false, true)) {
-                raft.readIndex()
-                        .await(System.nanoTime() + FENCE_NANOS, this::becomeReady, this::askAgain);
-            }
-            lookForLeader(System.nanoTime());
-        } catch (RuntimeException e) {
-            // The Ratis division may close concurrently.
-            LOG.debug("group {} could not be checked", group, e);
-        }
-        try {
-            var _ = scheduler.schedule(this::poll, POLL_MS, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node stops", e);
-        }
+        lookForLeader(System.nanoTime());
     }
 
     private void becomeReady() {
+        polling.stop();
         if (ready.complete(null)) {
             LOG.info(
                     "group {} is ready after {} ms",

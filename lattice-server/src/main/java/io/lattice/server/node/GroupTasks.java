@@ -11,6 +11,7 @@ import io.lattice.gateway.maintenance.SpaceReclaimer;
 import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.adoption.GroupAdoptions;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.GroupMoves;
@@ -83,13 +84,16 @@ final class GroupTasks {
         HoldKeeper holds =
                 new HoldKeeper(raft, residents, spaceKeeper, node.config().backup().holdMax());
         SetbackRecorder setbacks = new SetbackRecorder(raft, residents);
-        return List.of(
-                placing,
-                node.logged("the check of adoptions", GroupAdoptions.POLL_PAUSE, adoptions::poll),
+        PeriodicTask measuring =
                 node.vital(
                         "the measuring of what tenants store",
                         SpaceKeeper.POLL_PAUSE,
-                        spaceKeeper::poll),
+                        spaceKeeper::poll);
+        raft.pollAfterChanges(measuring, SpaceKeeper.WRITING_PAUSE);
+        return List.of(
+                placing,
+                node.logged("the check of adoptions", GroupAdoptions.POLL_PAUSE, adoptions::poll),
+                measuring,
                 node.vital("the automatic compaction", AutoCompactor.POLL_PAUSE, compactor::poll),
                 node.vital("the check of the backups' holds", HoldKeeper.POLL_PAUSE, holds::poll),
                 node.logged(

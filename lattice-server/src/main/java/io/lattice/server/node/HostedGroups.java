@@ -7,6 +7,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.catalog.AgreedManifest;
 import java.io.IOException;
 import java.time.Duration;
@@ -56,10 +57,10 @@ import org.slf4j.LoggerFactory;
 final class HostedGroups {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
 
-    private static final long TEND_MS = 1_000;
+    private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /// The interval between membership polls in a cluster without a control plane.
-    private static final long AGREED_MS = 200;
+    /// The interval between membership polls in a cluster without a control plane, while something changes.
+    private static final Duration AGREED_PAUSE = Duration.ofMillis(200);
 
     /// How long a node with one ready group waits for its other groups before it serves.
     private static final long PATIENCE_SECONDS = 10;
@@ -105,10 +106,7 @@ final class HostedGroups {
         this.care = new MembershipReconciler(node.manifests(), agreed, node.access()::isFresh);
         this.reconciliation =
                 PeriodicTask.logged(
-                        changes,
-                        "the reconciliation of the groups' members",
-                        Duration.ofMillis(agreed == null ? TEND_MS : AGREED_MS),
-                        this::tend);
+                        changes, "the reconciliation of the groups' members", PAUSE, this::tend);
     }
 
     /// Returns a future that completes when this node has been removed from a cluster without a
@@ -292,6 +290,9 @@ final class HostedGroups {
                 beginLeaving(group, "this node has no place in it any more");
             }
             groups.put(group.name(), group);
+            if (agreed != null) {
+                group.raft().pollAfterChanges(reconciliation, AGREED_PAUSE);
+            }
             if (!closed) {
                 // Started before it is served: this node may be the leader, and lease time must
                 // advance.
@@ -338,6 +339,13 @@ final class HostedGroups {
     private void tend() {
         lookAtMembers();
         groups.values().forEach(this::tend);
+        if (agreed != null && !groups.values().stream().allMatch(this::isSettled)) {
+            reconciliation.runWithin(AGREED_PAUSE);
+        }
+    }
+
+    private boolean isSettled(HostedGroup group) {
+        return !leaving.contains(group.name()) && group.hasLeader() && care.isReconciled(group);
     }
 
     private void tend(HostedGroup group) {
@@ -462,6 +470,7 @@ final class HostedGroups {
     /// those that it assigns elsewhere.
     synchronized void follow(Manifest manifest) {
         followed = manifest;
+        reconciliation.runWithin(AGREED_PAUSE);
         closeRemoved(manifest);
         List<Placement> placements;
         try {

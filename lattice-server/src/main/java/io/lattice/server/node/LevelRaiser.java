@@ -4,13 +4,14 @@ import io.lattice.proto.command.Command;
 import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.command.RaiseLevel;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
+import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -23,15 +24,13 @@ import org.slf4j.LoggerFactory;
 /// the group has reached the level that this node allows.
 final class LevelRaiser {
     private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);
-    private static final long POLL_MS = 1_000;
+    private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final String groupName;
     private final GroupHandle group;
     private final int allowed;
-    private final ScheduledExecutorService scheduler;
-
-    private volatile boolean stopping;
+    private final PeriodicTask polling;
 
     /// Whether a read index has succeeded since the last poll. An outdated store may not show that
     /// a member was rolled back to an older version.
@@ -50,22 +49,26 @@ final class LevelRaiser {
         this.allowed = allowed;
         this.groupName = groupName;
         this.group = group;
-        this.scheduler = scheduler;
+        // The group may close concurrently, or its store may be replaced.
+        this.polling =
+                new PeriodicTask(
+                        scheduler,
+                        () -> PAUSE,
+                        this::poll,
+                        e -> LOG.debug("group {} could not be checked", groupName, e));
     }
 
     void start() {
         group.peers().allowLevel(allowed);
-        scheduler.execute(this::poll);
+        polling.startNow();
     }
 
     void stop() {
-        stopping = true;
+        polling.stop();
     }
 
     private void poll() {
-        if (stopping) {
-            return;
-        }
+
         boolean wasCurrent = isCurrent;
         isCurrent = false;
         try (ReadView view = group.store().view()) {
@@ -78,27 +81,20 @@ final class LevelRaiser {
             }
             agreed = level;
             if (level >= allowed) {
+                polling.stop();
                 return;
             }
             int common = Math.min(allowed, commonLevel(view.members()));
             if (common > level && group.view().isReadyLeader()) {
                 group.readIndex()
                         .await(
-                                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(POLL_MS),
+                                System.nanoTime() + PAUSE.toNanos(),
                                 () -> isCurrent = true,
                                 failure -> LOG.debug("not raised yet: {}", failure));
                 if (wasCurrent) {
                     raiseIfConfirmed(level, common);
                 }
             }
-        } catch (RuntimeException e) {
-            // The group may close concurrently, or its store may be replaced.
-            LOG.debug("group {} could not be checked", groupName, e);
-        }
-        try {
-            var _ = scheduler.schedule(this::poll, POLL_MS, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node stops", e);
         }
     }
 

@@ -2,6 +2,7 @@ package io.lattice.server.node;
 
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.raft.GroupHandle;
 import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.catalog.CatalogManifest;
 import java.util.List;
@@ -51,6 +52,18 @@ record MembershipReconciler(
             // a reachable address first, and add members afterwards.
             group.member().readdress(addresses(wanted));
         }
+    }
+
+    /// Returns whether a group has the members that the manifest names, each in its role.
+    boolean isReconciled(HostedGroup group) {
+        Manifest.Group wanted = manifests.current().groups().get(group.name());
+        List<GroupHandle.Member> members = group.raft().members();
+        return wanted != null
+                && members.size() == wanted.members().size()
+                && members.stream()
+                        .allMatch(member ->
+                                nodeIds(member.listener() ? wanted.listeners() : wanted.voters())
+                                        .contains(member.nodeId()));
     }
 
     private static List<String> nodeIds(List<Manifest.Replica> replicas) {

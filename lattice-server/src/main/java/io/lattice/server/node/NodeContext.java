@@ -7,6 +7,7 @@ import io.lattice.gateway.admission.Pools;
 import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.rpc.RequestLimits;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.adoption.AdoptionResources;
 import io.lattice.server.adoption.ScratchFiles;
 import io.lattice.server.adoption.SourceLinks;
@@ -49,16 +50,16 @@ record NodeContext(
     }
 
     /// Returns a task whose failures are logged.
-    PeriodicTask logged(String name, Duration pause, Runnable poll) {
+    PeriodicTask logged(String name, Duration pause, PeriodicTask.Poll poll) {
         return PeriodicTask.logged(threads.scheduler(), name, pause, poll);
     }
 
     /// Returns a task whose failure ends the process, unless a damaged file has caused it. The
     /// store has reported that, and its member no longer leads or serves.
-    PeriodicTask vital(String name, Duration pause, Runnable poll) {
+    PeriodicTask vital(String name, Duration pause, PeriodicTask.Poll poll) {
         return new PeriodicTask(
                 threads.scheduler(),
-                pause,
+                () -> pause,
                 poll,
                 e -> {
                     if (!(e instanceof DamagedFileException)) {

@@ -13,6 +13,7 @@ import io.lattice.proto.peer.IntroduceRequest;
 import io.lattice.proto.peer.Introduction;
 import io.lattice.proto.peer.NodeState;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.security.cert.X509Certificate;
@@ -44,12 +45,17 @@ final class NodeIntroductions implements AutoCloseable {
     private final ManifestSource manifests;
     private final GroupClient groups;
     private final Supplier<@Nullable GroupHandle> firstGroup;
-    private final Thread thread =
-            Thread.ofVirtual().name("lattice-introductions").unstarted(this::poll);
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-introductions"),
+                    () -> PAUSE,
+                    this::poll,
+                    e -> LOG.warn("the other nodes are asked again for their certificates", e));
 
     // Accessed only by the thread.
     private final Map<Manifest.Replica, Introduction> heard = new HashMap<>();
     private final Map<String, NodeIdentities.Oldest> versions = new HashMap<>();
+    private long rounds;
 
     /// Creates the exchange.
     ///
@@ -107,25 +113,15 @@ final class NodeIntroductions implements AutoCloseable {
     /// Starts the exchange, unless the nodes call each other without certificates.
     void start() {
         if (identities.own() != null) {
-            thread.start();
+            polling.startNow();
         }
     }
 
-    private void poll() {
-        try {
-            for (long round = 1; ; round++) {
-                try {
-                    publish();
-                    ask(identities.takeRefused() || round % ROUNDS_BETWEEN == 0);
-                    publish();
-                } catch (RuntimeException e) {
-                    LOG.warn("the other nodes are asked again for their certificates", e);
-                }
-                Thread.sleep(PAUSE);
-            }
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
-        }
+    private void poll() throws InterruptedException {
+        publish();
+        rounds++;
+        ask(identities.takeRefused() || rounds % ROUNDS_BETWEEN == 0);
+        publish();
     }
 
     private void ask(boolean again) throws InterruptedException {
@@ -173,6 +169,6 @@ final class NodeIntroductions implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        polling.stop();
     }
 }

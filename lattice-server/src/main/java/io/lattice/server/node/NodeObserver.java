@@ -7,6 +7,7 @@ import io.lattice.proto.command.PublishMember;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.metrics.PeerLink;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.admin.ImportProgress;
@@ -130,9 +131,9 @@ final class NodeObserver implements AutoCloseable {
         this.etcdVersion = etcdVersion;
     }
 
-    private PeriodicTask task(long pauseMs, Runnable poll) {
+    private PeriodicTask task(long pauseMs, PeriodicTask.Poll poll) {
         return new PeriodicTask(
-                scheduler, Duration.ofMillis(pauseMs), poll, NodeObserver::logFailure);
+                scheduler, () -> Duration.ofMillis(pauseMs), poll, NodeObserver::logFailure);
     }
 
     private static void logFailure(Throwable failure) {

@@ -2,6 +2,7 @@ package io.lattice.server.node;
 
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.raft.connections.Processors;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.config.LatticeConfig;
 import java.time.Duration;
 import java.util.List;
@@ -90,7 +91,7 @@ final class NodeThreads implements AutoCloseable {
 
     /// Runs a poll until the threads are closed. A poll that fails is logged and runs again.
     void repeat(String name, Duration pause, Runnable poll) {
-        PeriodicTask task = PeriodicTask.logged(scheduler, name, pause, poll);
+        PeriodicTask task = PeriodicTask.logged(scheduler, name, pause, poll::run);
         polls.add(task);
         task.start();
     }

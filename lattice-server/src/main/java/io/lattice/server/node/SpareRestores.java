@@ -6,8 +6,8 @@ import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.peer.GroupState;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.statemachine.backup.RestoredState;
-import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,8 +32,12 @@ final class SpareRestores implements AutoCloseable {
     private final Path dataDirectory;
     private final ManifestSource manifests;
     private final GroupCalls groups;
-    private final Thread thread =
-            Thread.ofVirtual().name("lattice-spare-restores").unstarted(this::run);
+    private final PeriodicTask polling =
+            PeriodicTask.onThread(
+                    Thread.ofVirtual().name("lattice-spare-restores"),
+                    () -> PAUSE,
+                    this::poll,
+                    this::giveUp);
 
     /// The restored revisions, by group and keyspace.
     private final Map<String, Map<Integer, Long>> revisions = new HashMap<>();
@@ -46,25 +50,24 @@ final class SpareRestores implements AutoCloseable {
     }
 
     void start() {
-        thread.start();
+        polling.start();
     }
 
-    private void run() {
-        try {
-            do {
-                Thread.sleep(PAUSE);
-                Manifest manifest = manifests.current();
-                for (Map.Entry<String, Manifest.Group> group : manifest.groups().entrySet()) {
-                    if (!group.getValue().hasNode(nodeId)) {
-                        discardIfServed(group.getKey(), manifest);
-                    }
-                }
-            } while (RestoredState.isAnyWaiting(dataDirectory));
-        } catch (InterruptedException e) {
-            LOG.debug("the node stops", e);
-        } catch (IOException | StorageException e) {
-            LOG.warn("the restored states of other groups stay until the next start", e);
+    private void poll() throws IOException, InterruptedException {
+        Manifest manifest = manifests.current();
+        for (Map.Entry<String, Manifest.Group> group : manifest.groups().entrySet()) {
+            if (!group.getValue().hasNode(nodeId)) {
+                discardIfServed(group.getKey(), manifest);
+            }
         }
+        if (!RestoredState.isAnyWaiting(dataDirectory)) {
+            polling.stop();
+        }
+    }
+
+    private void giveUp(Throwable failure) {
+        LOG.warn("the restored states of other groups stay until the next start", failure);
+        polling.stop();
     }
 
     private void discardIfServed(String group, Manifest manifest)
@@ -105,6 +108,6 @@ final class SpareRestores implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        polling.stop();
     }
 }

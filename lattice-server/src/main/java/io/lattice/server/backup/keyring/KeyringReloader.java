@@ -1,11 +1,9 @@
 package io.lattice.server.backup.keyring;
 
+import io.lattice.raft.polls.PeriodicTask;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +23,8 @@ final class KeyringReloader implements AutoCloseable {
     private static final Duration PROGRAM_INTERVAL = Duration.ofMinutes(5);
 
     private final KeyringSource source;
-    private final ScheduledExecutorService thread;
+    private final PeriodicTask polling;
+    private volatile boolean closed;
     private volatile Keyring current;
 
     /// The problem that the last poll found, or empty.
@@ -35,9 +34,15 @@ final class KeyringReloader implements AutoCloseable {
     KeyringReloader(KeyringSource source) throws IOException {
         this.source = source;
         this.current = source.read();
-        this.thread =
-                Executors.newSingleThreadScheduledExecutor(
-                        Thread.ofPlatform().name("lattice-keyring").daemon().factory());
+        this.polling =
+                PeriodicTask.onThread(
+                        Thread.ofPlatform().name("lattice-keyring").daemon(),
+                        () ->
+                                source instanceof KeyringSource.File
+                                        ? FILE_INTERVAL
+                                        : PROGRAM_INTERVAL,
+                        this::poll,
+                        e -> LOG.error("the poll of the keyring failed", e));
     }
 
     /// Starts polling, unless the source is a pipe, which can be read only once.
@@ -45,10 +50,7 @@ final class KeyringReloader implements AutoCloseable {
         if (source instanceof KeyringSource.File(var path) && !Files.isRegularFile(path)) {
             return;
         }
-        long millis =
-                (source instanceof KeyringSource.File ? FILE_INTERVAL : PROGRAM_INTERVAL)
-                        .toMillis();
-        var _ = thread.scheduleWithFixedDelay(this::poll, millis, millis, TimeUnit.MILLISECONDS);
+        polling.start();
     }
 
     Keyring current() {
@@ -60,7 +62,7 @@ final class KeyringReloader implements AutoCloseable {
             accept(source.read());
         } catch (IOException | RuntimeException e) {
             String problem = String.valueOf(e.getMessage());
-            if (!problem.equals(reported) && !thread.isShutdown()) {
+            if (!problem.equals(reported) && !closed) {
                 reported = problem;
                 LOG.error(
                         "the previous keyring stays in use, with the active key {}: {}",
@@ -84,6 +86,7 @@ final class KeyringReloader implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        closed = true;
+        polling.stop();
     }
 }
