@@ -54,6 +54,7 @@ bench: ## etcd and Lattice side by side: Kubernetes' load, small requests, the f
 	@scripts/bench/inspection $(filter --quick,$(ARGS))
 	@scripts/bench/sick $(filter --quick,$(ARGS))
 ifeq ($(filter --quick,$(ARGS)),)
+	@scripts/bench/ordinary
 	@scripts/bench/sick --members 5
 	@scripts/bench/sick --tls
 endif

@@ -10,6 +10,8 @@ import time
 
 # A JVM with thousands of threads on a busy machine takes its time.
 ANSWER_SECONDS = 120
+# Keeps the threads of Java's compilers, whose time could not be told apart once they have ended.
+LASTING_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads"
 
 
 def cpu_seconds(pid: int) -> float:
@@ -19,6 +21,12 @@ def cpu_seconds(pid: int) -> float:
     clock's kind.
     """
     return time.clock_gettime(~pid << 3 | 2)
+
+
+def compiler_seconds(pid: int) -> float:
+    """Returns the CPU time of Java's compilers."""
+    compilers = [thread for thread, name in names_by_thread(None, pid).items() if "CompilerThre" in name]
+    return sum(int(_text(pid, f"task/{thread}/schedstat").split()[0]) for thread in compilers) / 1e9
 
 
 def holdings(pid: int) -> dict[str, int]:
