@@ -1,5 +1,7 @@
 package io.lattice.cli.recovery;
 
+import com.google.common.base.Splitter;
+import com.google.common.collect.Maps;
 import io.lattice.statemachine.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -160,14 +163,26 @@ class RecoveryModelTest {
         return seen.add(next.site.state()) ? Optional.of(next) : Optional.empty();
     }
 
-    @Test
-    void olderDisksSaveATenantWhoseBackupWasErasedAndPruned() {
-        new Sequence("begin", first)
-                .then("erase", ModelSite::erase)
-                .then("prune", ModelSite::prune)
-                .then("roll back", ModelSite::rollBack)
-                .then("take over", site -> site.backUp(true))
-                .recover();
+    /// These are longer than the sequences that all run.
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "erase, prune, roll back, take over",
+                "force a current survivor, back up, roll back, erase",
+                "force a current survivor, back up, roll back, restore one",
+                "force a stale survivor, take over, prune, roll back",
+                "force a stale survivor, take over, prune, roll back, take over",
+                "roll back, take over, prune, roll back",
+                "roll back, take over, prune, roll back, take over",
+                "restore all, back up, prune, roll back",
+                "restore all, back up, prune, roll back, take over"
+            })
+    void olderDisksKeepThePromises(String names) {
+        Sequence sequence = new Sequence("begin", first);
+        for (String name : Splitter.on(", ").split(names)) {
+            sequence = sequence.then(name, Maps.uniqueIndex(STEPS, Step::name).get(name).action);
+        }
+        sequence.recover();
     }
 
     static LongStream seeds() {

@@ -2,7 +2,6 @@ package io.lattice.server.backup.shipping;
 
 import io.lattice.proto.store.BackupMark;
 import io.lattice.server.admin.HostedTenant;
-import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import java.io.IOException;
 
@@ -21,13 +20,19 @@ record Continuity(String location) {
         if (Marks.acceptsChange(mark)) {
             return;
         }
-        TimelineId timeline = new TimelineId(tenant.tenant().name(), mark.getTimeline());
-        if (mark.getLocation().equals(location) && store.hasVanished(timeline.toString())) {
+        if (lacksFolder(store, tenant)) {
             throw new IOException(
                     "the leader finds no folder %s in %s, which may not be mounted or not be shared by all nodes. %s"
-                            .formatted(timeline, location, ACCEPT));
+                            .formatted(Marks.timeline(tenant, mark), location, ACCEPT));
         }
         requireKey(store, mark.getBase().getKeyId());
+    }
+
+    /// Returns whether the folder is gone to which the tenant has written at this location.
+    boolean lacksFolder(ObjectStore store, HostedTenant tenant) throws IOException {
+        BackupMark mark = tenant.state().backup();
+        return mark.getLocation().equals(location)
+                && store.hasVanished(Marks.timeline(tenant, mark).toString());
     }
 
     /// Checks that this node encrypts with a key or with a later one, unless the id is empty.

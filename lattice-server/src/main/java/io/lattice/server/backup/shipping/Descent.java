@@ -106,11 +106,22 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
 
     /// One segment may have been written, but not marked.
     private Optional<SavedData> forgottenBy(HostedTenant tenant) throws IOException {
-        Keyspace state = tenant.state();
-        long marked = state.backup().getSequence();
+        long marked = tenant.state().backup().getSequence();
         return Optional.ofNullable(Timeline.last(store, own(tenant), OptionalLong.of(marked)))
-                .filter(last -> last.sequence() > marked + 1 || last.revision() > state.revision())
+                .filter(last -> last.sequence() > marked + 1 || isForeign(last, tenant))
                 .map(last -> new SavedData(own(tenant), last));
+    }
+
+    /// Older disks may have reached the segment's revision again, by other changes.
+    private static boolean isForeign(ObjectName segment, HostedTenant tenant) {
+        try (TenantView view = TenantView.of(tenant)) {
+            return SegmentNames.isForeign(segment, view);
+        }
+    }
+
+    /// Returns whether the tenants have had timelines, of which none is left.
+    boolean isPruned() throws IOException {
+        return !sample(Descent::own).isEmpty() && continued().isEmpty();
     }
 
     /// Returns whether the backup has grown since the restore. This also reveals an original that is

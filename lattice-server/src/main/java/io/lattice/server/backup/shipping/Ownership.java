@@ -343,6 +343,10 @@ final class Ownership {
             throw NotOwnerException.refused(
                     owners.owner(), "to which an administrator has given it");
         }
+        if (claim == null && descent().isPruned()) {
+            throw NotOwnerException.refused(
+                    owners.owner(), "and all that this cluster had saved is pruned");
+        }
         List<SavedData> forgotten = claim == null ? descent().forgotten() : List.of();
         if (!forgotten.isEmpty()) {
             throw NotOwnerException.behind(forgotten);

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -186,6 +187,9 @@ final class TenantShipper {
             return;
         }
         Upkeep upkeep = new Upkeep(shipping.store(), tenant, clock);
+        if (shipping.continuity().lacksFolder(shipping.store(), tenant)) {
+            requireNoLaterTimeline(tenant, mark, upkeep);
+        }
         shipping.continuity().require(shipping.store(), tenant);
         if (isBlank(tenant.state()) && !mayBeginBlank(tenant, mark)) {
             var _ =
@@ -230,6 +234,21 @@ final class TenantShipper {
             beginChain(tenant);
         }
         shipIfDue(tenant);
+    }
+
+    /// A timeline that is gone while a later one exists was pruned, so these disks are older than the backup. A take-over
+    /// leaves it.
+    private void requireNoLaterTimeline(HostedTenant tenant, BackupMark mark, Upkeep upkeep)
+            throws IOException, InterruptedException {
+        SavedData saved = SavedData.find(shipping.store(), tenant.tenant().name(), "", Set.of());
+        if (saved == null || saved.isKnownTo(tenant.state())) {
+            return;
+        }
+        if (!Marks.takesOver(mark)) {
+            throw NotOwnerException.behind(List.of(saved));
+        }
+        shipping.ownership().require(mark, askedNanos);
+        upkeep.leave(mark, false);
     }
 
     /// Checks that an empty tenant is not waiting for a restore.
