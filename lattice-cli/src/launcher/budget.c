@@ -126,6 +126,18 @@ static void limit_threads(struct words *options, struct words chosen, long long 
     }
 }
 
+// A quiet node meets cold processor caches with each request, and huge pages spare it many lookups
+// of addresses. They take some memory, which the smallest budgets lack.
+static void ask_for_huge_pages(struct words *options, struct words chosen, long long heap) {
+    static const long long heap_min = 256LL << 20;
+    static const char *const choices[] = {"-XX:?UseTransparentHugePages", "-XX:?UseLargePages",
+                                          "-XX:+UseZGC"};
+    if (heap >= heap_min && !has_any(chosen, choices, COUNT(choices)) &&
+        has_huge_pages_on_request()) {
+        append(options, "-XX:+UseTransparentHugePages");
+    }
+}
+
 void append_budget(struct words *options, struct words arguments, struct words given) {
     long long budget = configured_budget(arguments);
     if (budget > 0) {
@@ -141,5 +153,7 @@ void append_budget(struct words *options, struct words arguments, struct words g
     }
     long long memory = option_value(chosen, "-XX:MaxRAM=", available_memory());
     warn_if_short(budget, memory);
-    limit_threads(options, chosen, option_value(chosen, "-Xmx", memory / BUDGET_PER_HEAP));
+    long long heap = option_value(chosen, "-Xmx", memory / BUDGET_PER_HEAP);
+    limit_threads(options, chosen, heap);
+    ask_for_huge_pages(options, chosen, heap);
 }

@@ -76,3 +76,10 @@ long long available_processors(void) {
     }
     return count;
 }
+
+bool has_huge_pages_on_request(void) {
+    const char *mode = read_file("/sys/kernel/mm/transparent_hugepage/enabled");
+    const char *size = read_file("/sys/kernel/mm/transparent_hugepage/hpage_pmd_size");
+    return mode != NULL && strstr(mode, "[madvise]") != NULL && size != NULL &&
+           equals(size, "2097152\n");
+}

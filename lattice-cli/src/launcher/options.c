@@ -83,15 +83,6 @@ static struct words given_options(void) {
     return options;
 }
 
-static bool has_any(struct words options, const char *const *patterns, size_t count) {
-    for (size_t i = 0; i < options.count; i++) {
-        if (matches_any(options.items[i], patterns, count)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 // Appends options that are written for the command `java`, in the form that the JVM takes.
 static void append_translated(struct words *options, struct words written, bool with_collector) {
     for (size_t i = 0; i < written.count; i++) {

@@ -59,6 +59,15 @@ bool exists(const char *path) {
     return access(path, F_OK) == 0;
 }
 
+bool has_any(struct words options, const char *const *patterns, size_t count) {
+    for (size_t i = 0; i < options.count; i++) {
+        if (matches_any(options.items[i], patterns, count)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 long long size_of(const char *text) {
     static const char units[] = "kKmMgGtT";
     static const long long most = 1LL << 56;

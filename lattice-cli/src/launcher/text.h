@@ -24,6 +24,9 @@ bool starts_with(const char *text, const char *prefix);
 // Returns whether a word matches any of some shell patterns.
 bool matches_any(const char *word, const char *const *patterns, size_t count);
 
+// Returns whether any of the options does.
+bool has_any(struct words options, const char *const *patterns, size_t count);
+
 // Returns the value of a decimal number that may end in k, m, g or t, as in the JVM's options.
 // Returns 0 if the text is no such number, or if the value is too large.
 long long size_of(const char *text);

@@ -160,6 +160,24 @@ class LauncherTest {
                 .containsPattern(" CICompilerCount += " + compilers + " ");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "-XX:MaxRAM=1g, true",
+        "-XX:MaxRAM=512m, false",
+        "-XX:MaxRAM=1g -XX:-UseTransparentHugePages, false"
+    })
+    void aNodeWithEnoughMemoryAsksForHugePages(String given, boolean wanted) throws Exception {
+        Path kernel = Path.of("/sys/kernel/mm/transparent_hugepage");
+        boolean offered =
+                Files.exists(kernel.resolve("hpage_pmd_size"))
+                        && Files.readString(kernel.resolve("enabled")).contains("[madvise]")
+                        && Files.readString(kernel.resolve("hpage_pmd_size")).equals("2097152\n");
+        environment.put("LATTICE_JAVA_OPTS", given + " -XX:+PrintFlagsFinal");
+
+        assertThat(run(home("bin/etcd")).output())
+                .containsPattern(" UseTransparentHugePages += " + (wanted && offered) + " ");
+    }
+
     @Test
     void tooLittleMemoryForAnyBudgetIsReported() throws Exception {
         environment.put("LATTICE_JAVA_OPTS", "-XX:MaxRAM=200m");
