@@ -101,6 +101,7 @@ class HoldTest {
     void aForcedClusterForgetsTheMarkSoThatItsBackupBeginsAnotherTimeline() {
         try (StoreDriver driver = StoreDriver.create(root)) {
             mark(driver, mark -> mark.setTimeline("old").setHeld(true).setRevision(1));
+            driver.apply(command(put("unsaved", "v")));
         }
 
         RestoredState.rewind(root.resolve("store"), StoreOptions.defaults(), false);
@@ -109,7 +110,10 @@ class HoldTest {
             assertThat(store.keyspaces().get(KEYSPACE).backup())
                     .isEqualTo(
                             BackupMark.newBuilder()
-                                    .setSource(BackupMark.Source.newBuilder().setTimeline("old"))
+                                    .setSource(
+                                            BackupMark.Source.newBuilder()
+                                                    .setTimeline("old")
+                                                    .setSequence(1))
                                     .build());
         }
     }
