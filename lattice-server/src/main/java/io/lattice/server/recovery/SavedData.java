@@ -88,7 +88,8 @@ public record SavedData(TimelineId timeline, ObjectName last) {
         }
         BackupMark.Source source = mark.getSource();
         if (!isIn(source.getTimeline())) {
-            return precedes(source.getTimeline());
+            // A cancelled adoption leaves a source without a timeline, and has given its copy up.
+            return source.getTimeline().isEmpty() || precedes(source.getTimeline());
         }
         return source.getForcedRevision() == 0
                 || (last.revision() <= source.getForcedRevision() && !hasGrownSince(source));
