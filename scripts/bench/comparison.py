@@ -27,8 +27,8 @@ class Row:
         (self.etcd if side == "etcd" else self.lattice).append(value)
 
     def ratio(self) -> float:
-        """Returns the median of the rounds' ratios. The two sides of one round met the same machine."""
-        return statistics.median(ours / theirs for ours, theirs in zip(self.lattice, self.etcd, strict=True))
+        """Returns the quotient of the two medians, so that a reader can check it."""
+        return statistics.median(self.lattice) / statistics.median(self.etcd)
 
 
 def figure_of(values: Sequence[float]) -> Figure:
