@@ -16,8 +16,8 @@ build: ## compile everything with all static analysis, and package the jars
 	@echo "==> building all modules"
 	@scripts/mvn -DskipTests package
 
-build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz
-	@scripts/dist
+build-release: ## dist/lattice and dist/lattice-VERSION-linux-ARCH.tar.gz (ARGS="--untrained" skips the training run)
+	@scripts/dist $(ARGS)
 
 build-arm64: ## the packages for ARM64 in dist/arm64, built on an x86_64 machine with Debian
 	@scripts/dist --arm64

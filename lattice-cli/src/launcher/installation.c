@@ -169,6 +169,13 @@ static const char *newest_system_java(void) {
     return newest;
 }
 
+// A quick build has no runtime, and its JDK may lie anywhere. Elsewhere, that path may be a stranger's.
+static const char *java_of_build(const char *home) {
+    const char *built = realpath(BUILD_HOME, NULL);
+    bool in_place = built != NULL && equals(built, home);
+    return in_place && java_release(BUILD_JAVA) >= REQUIRED_JAVA ? BUILD_JAVA : NULL;
+}
+
 const char *find_java(const char *home) {
     if (has_file(home, "runtime/lib/server/libjvm.so")) {
         return format("%s/runtime", home);
@@ -176,7 +183,7 @@ const char *find_java(const char *home) {
     const char *named = getenv("JAVA_HOME");
     const char *java =
         named != NULL && java_release(named) >= REQUIRED_JAVA ? named : newest_system_java();
-    if (java == NULL) {
+    if (java == NULL && (java = java_of_build(home)) == NULL) {
         fail("no Java %d or newer: this distribution lacks its runtime/, JAVA_HOME names none, and "
              "none is under " SYSTEM_RUNTIMES,
              REQUIRED_JAVA);

@@ -1,7 +1,7 @@
 package io.lattice.it;
 
-/// The tags of tests that need more than `make quickstart` does. For an ordinary user, `make test`
-/// leaves out those whose need the machine does not meet; `scripts/install-test-needs` decides.
+/// The tags of tests that need more than `make quickstart` does. Outside CI, `make test` leaves
+/// out those whose need the machine cannot supply; `scripts/install-test-needs` decides.
 /// Tests that are tagged `faults` or `harness` always run as root, and have none of these tags.
 public final class Needs {
     /// Namespaces, mounts, and the programs that set them up.
