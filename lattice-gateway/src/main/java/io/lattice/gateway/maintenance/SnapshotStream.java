@@ -16,6 +16,7 @@ import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.KeyspaceSnapshot;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.bbolt.BoltWriter;
+import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
@@ -126,10 +127,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
                     new KeyspaceSnapshot(
                                     view,
                                     keyspace,
-                                    // An adopted tenant may go back to an older etcd.
-                                    view.keyspaces().get(keyspace).isAdopted()
-                                            ? KeyspaceSnapshot.PORTABLE_VERSION
-                                            : MaintenanceService.STORAGE_VERSION,
+                                    storageVersion(view.keyspaces().get(keyspace)),
                                     () -> requireWanted(store))
                             .ofCluster(members)
                             .carrying(tenants.snapshotAccess(keyspace));
@@ -139,6 +137,15 @@ final class SnapshotStream implements ResponseMemory.Holder {
             BoltWriter.write(contents, layout, pieces);
             pieces.end();
         }
+    }
+
+    /// Returns the version to record. An adopted tenant may go back to an older etcd. A move does
+    /// not carry where the data came from, so any tenant that came at an epoch may be adopted. The
+    /// others stand in for an etcd, which records its own version.
+    private static String storageVersion(Keyspace state) {
+        return state.isAdopted() || state.residence().getSince() > 0
+                ? KeyspaceSnapshot.PORTABLE_VERSION
+                : MaintenanceService.STORAGE_VERSION;
     }
 
     private void warnIfAboveQuota(long bytes) {

@@ -12,6 +12,7 @@ import io.lattice.it.Needs;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.proto.admin.ListTenantsRequest;
@@ -99,6 +100,8 @@ class TenantCommandsTest {
         assertThat(grown.lattice("tenant", "move", "acme", "--to", "g2").orThrow().out())
                 .contains("tenant acme is in group g2");
         assertThat(grown.get(0, "acme", "k")).isEqualTo("v");
+        assertThat(snapshotStatus("acme")).as("for etcd 3.6").contains("3.6.0");
+        assertThat(snapshotStatus("default")).contains("3.7.0");
         assertThat(grown.lattice("tenant", "list").orThrow().out())
                 .containsPattern("acme +g2 +serving +2 ");
         assertRefused(
@@ -130,6 +133,15 @@ class TenantCommandsTest {
             assertThat(grown.put(2, "acme", "k", "again")).isEqualTo(2);
             erase("acme");
         }
+    }
+
+    private static String snapshotStatus(String tenant) {
+        String file = CLUSTERS.directory(tenant + ".db").toString();
+        grown.lattice("tenant", "snapshot", tenant, file).orThrow();
+        List<String> status =
+                Stream.concat(Tools.lattice().stream(), Stream.of("snapshot", "status", file))
+                        .toList();
+        return Command.run(GrownCluster.LIMIT, status, "").orThrow().out();
     }
 
     private static void erase(String tenant) {
