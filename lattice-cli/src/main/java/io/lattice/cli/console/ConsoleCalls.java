@@ -19,6 +19,7 @@ import io.lattice.cli.inspect.SpaceScan;
 import io.lattice.cli.inspect.ValueSearch;
 import io.lattice.cli.inspect.WatchStreams;
 import io.lattice.proto.console.ChangesQuery;
+import io.lattice.proto.console.ClusterView;
 import io.lattice.proto.console.ConsoleSession;
 import io.lattice.proto.console.KeyEdit;
 import io.lattice.proto.console.LoadQuery;
@@ -58,6 +59,7 @@ final class ConsoleCalls {
     private static final Duration SAMPLE_WAIT = Duration.ofSeconds(1);
 
     private final ConsoleSession session;
+    private final TenantBinding binding;
     private final EtcdClient cluster;
     private final KeyReads reads;
     private final Nodes nodes;
@@ -69,11 +71,13 @@ final class ConsoleCalls {
     /// @param edits null if the console is read-only
     ConsoleCalls(
             ConsoleSession session,
+            TenantBinding binding,
             EtcdClient cluster,
             KeyReads reads,
             Nodes nodes,
             @Nullable Edits edits) {
         this.session = session;
+        this.binding = binding;
         this.reads = reads;
         this.cluster = cluster;
         this.nodes = nodes;
@@ -84,10 +88,13 @@ final class ConsoleCalls {
     /// Makes a call. Only `space` has several responses.
     void call(String name, String json, Consumer<Message> responses)
             throws IOException, InterruptedException {
+        if (!name.equals("session") && !name.equals("status")) {
+            binding.attempt();
+        }
         responses.accept(
                 switch (name) {
-                    case "session" -> session;
-                    case "status" -> ClusterSurvey.of(nodes);
+                    case "session" -> session.toBuilder().setTenant(binding.tenant()).build();
+                    case "status" -> status();
                     case "browse" -> reads.browse(parse(json, BrowseRequest.newBuilder()).build());
                     case "search" -> reads.search(parse(json, SearchRequest.newBuilder()).build());
                     case "search-values" ->
@@ -137,17 +144,24 @@ final class ConsoleCalls {
         }
     }
 
+    private ClusterView status() throws IOException {
+        ClusterView status = ClusterSurvey.of(nodes);
+        binding.bindTo(status.getTenant());
+        return status;
+    }
+
     private LeasesResponse leases(LeasesRequest request) throws IOException, InterruptedException {
         return cluster.inspect(inspect -> inspect.leases(request));
     }
 
-    private Edits edits() throws CallRefusedException {
+    private Edits edits() throws IOException, InterruptedException {
         if (edits == null) {
             throw new CallRefusedException(
                     HttpURLConnection.HTTP_FORBIDDEN,
                     "found a read-only console; allowed one that was started with --write",
                     null);
         }
+        binding.require();
         return edits;
     }
 

@@ -97,10 +97,12 @@ public final class ConsoleCommand implements Callable<Integer> {
                 Edits edits = new Edits(cluster, plans)) {
             cluster.requireOneCluster();
             ConsoleSession session = session(address, survey(nodes));
-            cluster.stayWith(session.getTenant());
+            TenantBinding binding = new TenantBinding(cluster);
+            binding.bindTo(session.getTenant());
+            binding.attempt();
             KeyReads reads = new KeyReads(cluster, address);
             ConsoleCalls calls =
-                    new ConsoleCalls(session, cluster, reads, nodes, write ? edits : null);
+                    new ConsoleCalls(session, binding, cluster, reads, nodes, write ? edits : null);
             try (ConsoleServer server = ConsoleServer.start(port, calls)) {
                 PrintWriter out = spec.commandLine().getOut();
                 out.printf(

@@ -12,6 +12,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,5 +89,27 @@ class ReassignedCertificateTest {
             assertThat(call(console, "browse", "{}").body()).contains("may not use the tenant");
         }
         assertThat(etcdctl("get secret")).isEmpty();
+    }
+
+    @Test
+    void aConsoleThatGetsNoStatusStaysWithItsTenantToo() throws IOException, InterruptedException {
+        Certified user = Certified.issue(grown, "user");
+        operator.lattice("tenant create before --identity=user").orThrow();
+        for (String words :
+                List.of("user add root:secret", "user add user --no-password", "auth enable")) {
+            user.etcdctl(words).orThrow();
+        }
+        try (ConsoleProcess console =
+                ConsoleProcess.start(
+                        grown.cluster(),
+                        CLUSTERS.directory("user-console.log"),
+                        user.presenting("--write"))) {
+            assertThat(call(console, "status", "{}").body()).contains("permission denied");
+            operator.lattice("tenant set before --identity=no-user").orThrow();
+            operator.lattice("tenant create after --identity=user").orThrow();
+
+            assertThat(call(console, "browse", "{}").body()).contains("may not use the tenant");
+            assertThat(call(console, "session", "{}").body()).contains("before");
+        }
     }
 }
