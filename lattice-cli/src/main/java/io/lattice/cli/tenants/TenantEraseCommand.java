@@ -174,6 +174,11 @@ final class TenantEraseCommand extends AdminCommand {
                                     data.isEmpty() ? "any data that it has" : data,
                                     describeBackup(cluster, found, found.getCopiesList())),
                     tenant);
+        } else if (!cluster.backupStatus().getTarget().isEmpty()) {
+            confirmation.requireName(
+                    "The cluster has no tenant %s. This marks it as erased in the backup, so that a prune deletes it. Type its name to go on:"
+                            .formatted(tenant),
+                    tenant);
         }
         EraseTenantResponse response = erase(cluster);
         while (!response.getDone()) {

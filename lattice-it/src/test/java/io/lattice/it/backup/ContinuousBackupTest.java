@@ -196,7 +196,7 @@ class ContinuousBackupTest {
 
     @Test
     @Tag("faults")
-    void anErasureWarnsIfTheBackupIsAwayAndIsPrunedOtherwise() throws IOException {
+    void anErasureWarnsIfTheBackupIsAwayAndIsPrunedOnceItIsMarked() throws IOException {
         Path link = CLUSTERS.directory("erasure-link");
         Path folder = Files.createDirectories(CLUSTERS.directory("erasure-backup"));
         Files.createSymbolicLink(link, folder);
@@ -210,12 +210,24 @@ class ContinuousBackupTest {
 
         assertThat(erase(node, "copy").err())
                 .contains("the backup does not know of the erasure", "Not a directory");
+        assertThat(node.run("tenant", "erase", "copy", "--yes").orThrow().err())
+                .contains("repeat `lattice tenant erase copy`");
 
         awaitNextSecond();
         awaitNextSecond();
         lattice("backup", "prune", "--from", folder, "--retention=1s", "--yes").orThrow();
         assertThat(folder.resolve("acme")).isEmptyDirectory();
         assertThat(folder.resolve("copy")).isNotEmptyDirectory();
+
+        point(link, folder);
+        assertThat(node.run("tenant", "erase", "copy").err()).contains("nothing was changed");
+        assertThat(node.run("tenant", "erase", "copy", "--yes").orThrow().err())
+                .doesNotContain("backup");
+
+        awaitNextSecond();
+        awaitNextSecond();
+        lattice("backup", "prune", "--from", folder, "--retention=1s", "--yes").orThrow();
+        assertThat(folder.resolve("copy")).isEmptyDirectory();
     }
 
     @Test

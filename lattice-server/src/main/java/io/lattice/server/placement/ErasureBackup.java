@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,11 +38,15 @@ record ErasureBackup(
         try {
             savedTenants.markErased(tenant, state.getBackupTimeline());
         } catch (IOException e) {
-            warnings.add(
-                    "the backup does not know of the erasure (%s). It keeps the data of %s, and `lattice backup prune` does not delete it"
-                            .formatted(e.getMessage(), tenant));
+            warnings.add(unmarked(tenant, e.getMessage()));
         }
         return String.join("; ", warnings);
+    }
+
+    /// Returns the warning for an erasure whose mark could not be written.
+    static String unmarked(String tenant, @Nullable String cause) {
+        return "the backup does not know of the erasure (%s). `lattice backup prune` deletes the data of %s only after you repeat `lattice tenant erase %2$s` without this warning"
+                .formatted(cause, tenant);
     }
 
     /// Saves the last changes of a tenant that stays. Returns a warning, or an empty string.

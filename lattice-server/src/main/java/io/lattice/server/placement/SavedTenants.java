@@ -15,6 +15,13 @@ public interface SavedTenants {
     /// @throws IOException if the record could not be written; the message names the cause
     void markErased(String tenant, String timeline) throws IOException;
 
+    /// Returns the newest timeline under a name if no erasure has ended it, or else an empty string.
+    ///
+    /// @throws IOException if the location cannot be read, or belongs to another cluster
+    default String unmarkedTimeline(String tenant) throws IOException {
+        return "";
+    }
+
     /// Returns whether the backup has data of the tenant with this name and id. A node without a backup has none.
     default boolean hasData(String tenant, String tenantId) throws IOException {
         return false;

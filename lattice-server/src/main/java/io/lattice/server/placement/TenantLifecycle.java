@@ -16,6 +16,7 @@ import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
 import io.lattice.proto.store.SwitchAttempt;
 import io.lattice.statemachine.keyspace.Keyspace;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -91,7 +92,7 @@ public final class TenantLifecycle {
     }
 
     /// Erases a suspended tenant, or the data of a name that has no document. It works on that for a few
-    /// seconds at most. Repeating a finished erasure succeeds.
+    /// seconds at most. Repeating a finished erasure succeeds, and writes a mark that the backup lacks.
     public EraseTenantResponse erase(String name, String caller) throws InterruptedException {
         requireDispensable(name, caller);
         CatalogStore.Version read = catalog.read();
@@ -103,6 +104,7 @@ public final class TenantLifecycle {
         if (known == null && found.copies().isEmpty() && found.wasUsed()) {
             return EraseTenantResponse.newBuilder()
                     .setDone(true)
+                    .setBackupWarning(markLate(name, found.silentGroups(read)))
                     .addAllUncheckedGroups(found.silentGroups(read))
                     .build();
         }
@@ -128,6 +130,29 @@ public final class TenantLifecycle {
         }
         var _ = catalog.change((draft, _) -> draft.tenants().remove(name, document));
         return response.setDone(true).addAllUncheckedGroups(found.silentGroups(read)).build();
+    }
+
+    /// Records a finished erasure in a backup that was away. Returns a warning, or an empty string.
+    private String markLate(String name, List<String> silentGroups) throws InterruptedException {
+        try {
+            String timeline = savedTenants.unmarkedTimeline(name);
+            if (timeline.isEmpty()) {
+                return "";
+            }
+            if (!silentGroups.isEmpty()) {
+                // The timeline may be that of data which such a group still has.
+                return ErasureBackup.unmarked(
+                        name, "no response from group " + String.join(", ", silentGroups));
+            }
+            // A tenant that is created after this check begins a later timeline.
+            if (catalog.read().draft().tenants().containsKey(name)) {
+                throw ClusterCatalog.changedMeanwhile(name);
+            }
+            savedTenants.markErased(name, timeline);
+            return "";
+        } catch (IOException e) {
+            return ErasureBackup.unmarked(name, e.getMessage());
+        }
     }
 
     /// Erases a keyspace, and returns whether that was finished in time. The group's leader erases the rest.

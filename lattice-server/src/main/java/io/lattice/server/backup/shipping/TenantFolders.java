@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -72,15 +73,35 @@ public final class TenantFolders implements SavedTenants {
     /// Ends what is stored under the name of a tenant without a timeline, such as one that a restore has
     /// skipped. The mark names an empty timeline of this life, so that it counts only where this life does.
     private void markEarlier(ObjectStore store, TenantFolder folder) throws IOException {
-        List<TimelineId> stored = folder.timelines();
-        if (stored.isEmpty()
-                || folder.erasures().stream()
-                        .anyMatch(
-                                mark -> mark.timeline().ordinal() >= stored.getLast().ordinal())) {
+        if (isEnded(folder, folder.timelines())) {
             return;
         }
         String life = shipping.ownership().requireOwned(store, false).owner();
         new ErasureMark(folder.begin(store, life), shipping.clock().epochSecond()).write(store);
+    }
+
+    /// Returns whether none of these timelines is later than the folder's last erasure.
+    private static boolean isEnded(TenantFolder folder, List<TimelineId> stored) {
+        return stored.isEmpty()
+                || folder.erasures().stream()
+                        .anyMatch(mark -> mark.timeline().ordinal() >= stored.getLast().ordinal());
+    }
+
+    @Override
+    public String unmarkedTimeline(String tenant) throws IOException {
+        ObjectStore store = timedStore();
+        try {
+            Owners owners = shipping.ownership().requireOwned(store, false);
+            Set<String> displaced = owners.besides(owners.owner());
+            TenantFolder folder = TenantFolder.list(store, tenant);
+            List<TimelineId> own =
+                    folder.timelines().stream()
+                            .filter(id -> !folder.isOnlyOf(displaced, id))
+                            .toList();
+            return isEnded(folder, own) ? "" : own.getLast().id();
+        } catch (CancellationException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     @Override
