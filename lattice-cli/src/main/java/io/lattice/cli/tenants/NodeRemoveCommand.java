@@ -39,6 +39,9 @@ final class NodeRemoveCommand extends AdminCommand {
         do {
             response = cluster.admin(admin -> admin.removeNode(request));
         } while (waitsFor(response.getWaitingFor()));
+        err().printf(
+                        "lattice: warning: node %s keeps the data of its former groups, which `lattice tenant erase` does not reach. It moves what it leaves to left/ in its paths.data_dir and paths.wal_dir%n",
+                        node);
         say(
                 response,
                 response.getInFirstGroup()

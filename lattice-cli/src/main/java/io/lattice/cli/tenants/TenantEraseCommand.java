@@ -27,7 +27,8 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Erase a suspended tenant with all its data. This cannot be taken back.",
-            "Raft logs, checkpoints and backups keep its bytes until they are cut or pruned."
+            "Raft logs, checkpoints and backups keep its bytes until they are cut or pruned.",
+            "A node that has left its group keeps its own copy until you delete that."
         })
 final class TenantEraseCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")

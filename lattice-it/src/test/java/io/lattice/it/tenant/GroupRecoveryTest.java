@@ -242,7 +242,7 @@ class GroupRecoveryTest {
         cluster.takeDown(2);
         awaitValue(1, "acme", "later");
         assertThat(lattice("node remove n3").orThrow().out()).contains("is removed");
-        lattice("node remove n3").orThrow();
+        assertThat(lattice("node remove n3").orThrow().err()).contains("does not reach", "left/");
         for (String mistyped :
                 List.of(
                         "node remove n33",

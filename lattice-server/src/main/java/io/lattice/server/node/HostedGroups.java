@@ -383,7 +383,7 @@ final class HostedGroups {
                     group,
                     () ->
                             LOG.info(
-                                    "left group {}: what this node had of it is in {}",
+                                    "left group {}: what this node had of it is in {}, which the erasure of a tenant does not reach",
                                     group.name(),
                                     host.leave(group.member())));
         } else {
