@@ -10,6 +10,7 @@ import io.lattice.raft.peer.RaftId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -56,6 +57,21 @@ class FirstStartTest {
         String joined = third.handle().view().raftId();
         await().atMost(LIMIT).untilAsserted(() -> assertThat(voters()).hasSize(3).contains(joined));
         nodes.assertNothingFatal();
+    }
+
+    @Test
+    void theStoreAndTheLogArePrivateInDirectoriesThatEveryoneCanRead() throws Exception {
+        TestNode.Plan first = plan("n1");
+        Files.createDirectories(first.raft().node().dataDirectory());
+        Files.createDirectories(first.raft().node().walDirectory());
+
+        startTwo();
+
+        for (Path folder : List.of(first.store(), first.groupLog())) {
+            assertThat(Files.getPosixFilePermissions(folder))
+                    .as("%s", folder)
+                    .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        }
     }
 
     /// As if n3 had reached n2 alone, and had begun a log with it before n2 began one with n1.

@@ -5,11 +5,15 @@ import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Locates, moves and cleans up the folders in which Ratis keeps one Raft group's log. Used while
-/// Ratis does not have the log open, except for the fsync of a log that Ratis has just created.
+/// Ratis does not have the log open, except to finish a log that Ratis has just created.
 public final class RaftFolders {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftFolders.class);
     private static final String FIRST_SEGMENT = "log_inprogress_0";
 
     private final Path wal;
@@ -46,7 +50,7 @@ public final class RaftFolders {
         FileTrees.sync(promises);
         FileTrees.sync(emptied());
         FileTrees.sync(group);
-        Files.createDirectories(directory);
+        FileTrees.createPrivateDirectory(directory);
         Files.move(log(), directory.resolve("log"));
         FileTrees.sync(directory);
         Files.move(emptied(), log());
@@ -74,6 +78,17 @@ public final class RaftFolders {
     public void createInTerm(long term) throws IOException {
         FileTrees.createDirectories(log());
         new TermFile(log()).create(term);
+    }
+
+    /// Makes a new log accessible only to its owner. That cannot be done beforehand, because Ratis
+    /// refuses to create a log in an existing folder.
+    public void makePrivate() {
+        try {
+            Files.setPosixFilePermissions(group, PosixFilePermissions.fromString("rwx------"));
+        } catch (IOException e) {
+            // Some file systems have fixed permissions.
+            LOG.warn("other users may be able to read the Raft log: {}", e.toString());
+        }
     }
 
     /// Fsyncs the folders of a log that Ratis has just created, so that it survives a power loss.

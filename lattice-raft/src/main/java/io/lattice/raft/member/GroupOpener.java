@@ -148,6 +148,9 @@ public final class GroupOpener {
         List<String> founders = folders.hasConfiguration() ? List.of() : known.of(entered.id());
         given = true;
         calls.addGroup(ConfiguredPeers.of(group.get()).group(groupId, founders), !folders.hasLog());
+        if (!hasLog) {
+            folders.makePrivate();
+        }
         if (known.isEmptied(entered.id())) {
             calls.suspendCandidacy(true);
         }

@@ -174,7 +174,8 @@ final class CheckpointStorage implements StateMachineStorage {
     /// Repairs the folders so that the database can be opened, no matter when the previous process
     /// died. Completes or rolls back an interrupted replacement of the database.
     void recover() throws IOException {
-        FileTrees.createDirectories(root);
+        // The data directory may be a mount point that everyone can read.
+        FileTrees.createPrivateDirectory(root);
         Files.createDirectories(snapshots());
         Files.createDirectories(tmp());
         placing = List.of();
