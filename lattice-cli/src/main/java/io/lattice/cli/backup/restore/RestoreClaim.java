@@ -6,10 +6,13 @@ import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /// Reserves a data directory for one restore. A lock keeps other restores out. The folder of that lock
@@ -22,7 +25,9 @@ public final class RestoreClaim implements AutoCloseable {
 
     private final Path directory;
     private final Path mark;
-    private final boolean existed;
+
+    /// The directory and its parents, as far as this claim has created them. The deepest is first.
+    private final List<Path> created = new ArrayList<>();
 
     /// Whether the directory held a killed restore.
     private final boolean inherited;
@@ -33,7 +38,13 @@ public final class RestoreClaim implements AutoCloseable {
     private RestoreClaim(Path directory) throws IOException {
         this.directory = directory;
         this.mark = directory.resolve(UnfinishedRestore.MARK);
-        this.existed = FileTrees.exists(directory);
+        for (Path folder = directory;
+                folder != null && !FileTrees.exists(folder);
+                folder = folder.getParent()) {
+            if (!folder.endsWith(".") && !folder.endsWith("..")) {
+                created.add(folder);
+            }
+        }
         FileTrees.createPrivateDirectory(directory);
         boolean marked = isMarked(directory);
         this.inherited = !create(mark) || marked;
@@ -181,10 +192,18 @@ public final class RestoreClaim implements AutoCloseable {
             if (!finished) {
                 deleteOutput();
                 removeOwnMark();
-                if (!existed && FileTrees.list(directory).isEmpty()) {
-                    Files.delete(directory);
-                }
+                deleteCreated();
             }
+        }
+    }
+
+    private void deleteCreated() throws IOException {
+        try {
+            for (Path folder : created) {
+                Files.deleteIfExists(folder);
+            }
+        } catch (DirectoryNotEmptyException _) {
+            // Another program has put files there, such as the restore of another node.
         }
     }
 }

@@ -418,6 +418,19 @@ class RestoreTest {
     }
 
     @Test
+    void aFailedRestoreDeletesTheParentsThatItCreatedUnlessTheyAreInUse() throws IOException {
+        Path existing = Files.createDirectory(root.resolve("existing"));
+
+        RestoreClaim.take(existing.resolve("nodes/n1/./data")).close();
+        assertThat(existing).isEmptyDirectory();
+
+        RestoreClaim claim = RestoreClaim.take(existing.resolve("nodes/n1/data"));
+        Path neighbour = Files.createDirectory(existing.resolve("nodes/n2"));
+        claim.close();
+        assertThat(FileTrees.list(existing.resolve("nodes"))).containsExactly(neighbour);
+    }
+
+    @Test
     void theOutputMovesAlsoWithoutTheFirstGroup() throws IOException {
         Path directory = root.resolve("node");
         Files.createDirectories(directory.resolve("restored-g2.group"));
