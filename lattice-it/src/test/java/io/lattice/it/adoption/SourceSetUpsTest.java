@@ -89,6 +89,18 @@ class SourceSetUpsTest {
     }
 
     @Test
+    void aTenantThatAlreadyFollowsTheEtcdIsNamed() {
+        TestCluster etcd = clusters.plain("shared-etcd", new EtcdKind(true), 1);
+        Trial second =
+                Trial.prepare(clusters, "shared", etcd, etcd.endpoints(), Trial.tenant("first"));
+        assertThat(second.findings()).doesNotContain("already follows");
+
+        new Trial(etcd, second.lattice(), "first").start("prod");
+
+        assertThat(second.findings()).contains("tenant first already follows this etcd");
+    }
+
+    @Test
     void aMemberWithoutMetricsIsNamed() {
         TestCluster etcd = clusters.plain("learner-etcd", new EtcdKind(false), 1);
         Trial trial = Trial.prepare(clusters, "learner", etcd, etcd.endpoints(), "");

@@ -126,10 +126,27 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
             return List.of();
         }
         try (SourceCluster source = connect(request)) {
-            return SourceFindings.of(source.access(), survey(source, request));
+            SourceCluster.Survey found = survey(source, request);
+            return SourceFindings.of(source.access(), found, followers(found.clusterId()));
         } catch (IOException | StatusRuntimeException e) {
             throw cannotFollow(resources.nodeId(), SourceException.describe(e));
         }
+    }
+
+    /// Returns the tenants on this node that follow an etcd cluster.
+    private List<String> followers(long clusterId) {
+        return directory.hosted().stream()
+                .filter(tenant -> follows(tenant.state(), clusterId))
+                .map(tenant -> tenant.tenant().name())
+                .toList();
+    }
+
+    private static boolean follows(Keyspace state, long clusterId) {
+        Adoption adoption = state.residence().getAdoption();
+        return state.isAdopting()
+                && adoption.getClusterId() == clusterId
+                && !adoption.getCancelled()
+                && !adoption.getReport().getStopped();
     }
 
     private static StatusRuntimeException cannotFollow(String node, String problem) {

@@ -12,7 +12,10 @@ import java.util.List;
 final class SourceFindings {
     private SourceFindings() {}
 
-    static List<String> of(SourceAccess access, SourceCluster.Survey source)
+    /// Returns the findings, one in each line.
+    ///
+    /// @param followers the other tenants that follow this etcd
+    static List<String> of(SourceAccess access, SourceCluster.Survey source, List<String> followers)
             throws InterruptedException {
         StatusResponse status = source.status();
         SourceMember member = source.member();
@@ -44,6 +47,11 @@ final class SourceFindings {
                     obstacle.isEmpty()
                             ? "Switch:  possible once all clients use Lattice"
                             : "Switch:  needs --force unless you mend this: " + obstacle);
+        }
+        for (String follower : followers) {
+            lines.add(
+                    "Warning: tenant %s already follows this etcd. Each copy adds its cost, and counts as a direct client at the other's switch"
+                            .formatted(follower));
         }
         if (!SourceCluster.alarms(status).isEmpty()) {
             lines.add("Alarm:   etcd has NOSPACE, so relayed writes fail too until the switch");
