@@ -66,7 +66,7 @@ final class AdoptStatusCommand extends ClusterCommand {
         if (!report.getEndpoint().isEmpty()) {
             out.printf(
                     "etcd:    last seen at revision %d with %s (%s, version %s)%n",
-                    report.getRevision(),
+                    sourceRevision(status),
                     Table.bytes(report.getUsedBytes()),
                     report.getEndpoint(),
                     report.getVersion());
@@ -102,6 +102,15 @@ final class AdoptStatusCommand extends ClusterCommand {
             printStrain(report, out);
         }
         out.println();
+    }
+
+    /// Returns etcd's newest known revision. Its watch delivers changes between two reports. A copy
+    /// can really be ahead only after a switch, or with a problem such as a restored etcd.
+    static long sourceRevision(AdoptionStatus status) {
+        long reported = status.getAdoption().getReport().getRevision();
+        return status.getState() == AdoptionStatus.State.FOLLOWING && status.getProblem().isEmpty()
+                ? Math.max(reported, status.getRevision())
+                : reported;
     }
 
     private static void printStrain(AdoptionReport report, PrintWriter out) {
