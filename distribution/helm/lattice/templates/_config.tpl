@@ -13,6 +13,17 @@
 {{- end }}
 {{- end -}}
 
+{{/* Refuses the keys that the chart sets itself. Takes (list SECTION VALUES KEY...). The schema could not say why. */}}
+{{- define "lattice.refuseKeys" -}}
+{{- $section := first . -}}
+{{- $values := index . 1 | default (dict) -}}
+{{- range $key := rest (rest .) }}
+{{- if hasKey $values $key }}
+{{- fail (printf "config.%s.%s: found a key that the chart sets itself; allowed the other keys of config/lattice.toml" $section $key) }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
 {{/* The configuration without the peers. A change of it restarts the members. */}}
 {{- define "lattice.settings" -}}
 cluster.name = {{ include "lattice.name" . | quote }}
@@ -34,6 +45,9 @@ backup.to = "/mnt/backup/{{ include "lattice.name" . }}"
 {{- if or (hasPrefix "/var/tmp" $to) (and .Values.backupClaimName (not (regexMatch "^(s3://|/mnt/backup(/|$))" $to))) }}
 {{- fail (printf "config.backup.to: found %q; allowed a bucket, or a folder in /mnt/backup with backupClaimName" $to) }}
 {{- end }}
+{{- include "lattice.refuseKeys" (list "cluster" ((.Values.config).cluster) "name" "node_id" "peers" "initial_state" "raft_bind" "raft_address") }}
+{{- include "lattice.refuseKeys" (list "listeners.grpc" (((.Values.config).listeners).grpc) "bind" "insecure" "tls_chain_path" "tls_key_path" "client_ca_path") }}
+{{- include "lattice.refuseKeys" (list "telemetry" ((.Values.config).telemetry) "enabled" "own_port" "metrics_bind") }}
 {{- include "lattice.keys" (list "" .Values.config) }}
 {{- end -}}
 
