@@ -318,6 +318,18 @@ final class Advisor {
         say(
                 "Group %s is not backed up until you decide between its data and the backup's.",
                 group.name());
+        if (group.beganEmptyBesideBackup() && !group.unknown().isEmpty()) {
+            say(
+                    "The group has begun without its saved data, and %s may have all of it. Run this command there first.",
+                    Phrases.list(group.unknown()));
+            advice.addAllChoices(restores(group));
+            advice.addAllChoices(
+                    replace(
+                            group.unknown(),
+                            "you want to keep the present data, and then take the backup over",
+                            List.of("all data on " + Phrases.list(group.unknown()))));
+            return;
+        }
         offer(List.of(procedures.takeOver()), restores(group), isBehind(group));
     }
 

@@ -64,6 +64,12 @@ public final class ForceCommand implements Callable<Integer> {
                 .getOut()
                 .println(
                         "lattice: start it. Once it serves, start the other members with empty directories. Its former data is in the folders `left`");
+        if (config.backup().to() != null) {
+            spec.commandLine()
+                    .getOut()
+                    .println(
+                            "lattice: the backup may have changes that this node lacks. Run `lattice recover` before clients write");
+        }
         return ExitCode.OK;
     }
 }

@@ -144,8 +144,10 @@ record Procedures(
             choice.addSteps(
                             step(
                                     kept,
-                                    "repeat this command until it says that %s leads, and go on here whatever it advises"
-                                            .formatted(survivor),
+                                    "repeat this command%s until it says that %s leads, and go on here whatever it advises"
+                                            .formatted(
+                                                    options.isEmpty() ? "" : options + ",",
+                                                    survivor),
                                     List.of("lattice recover " + commands.node())))
                     .addAllSteps(moveAside(others))
                     .addSteps(joinStep(others));

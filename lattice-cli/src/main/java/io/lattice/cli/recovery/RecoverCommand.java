@@ -90,7 +90,7 @@ public final class RecoverCommand implements Callable<Integer> {
                                         || choice.getKind() == Choice.Kind.TAKE_OVER)
                         .forEach(choice ->
                                 choice.addLosses(
-                                        "any changes that only the backup has, which could not be compared"));
+                                        "any changes that only the backup has, which could not be compared. Certificates that only it knows as revoked are admitted until the nodes can read it"));
             }
         }
         OutputFormat.of(spec)
@@ -140,7 +140,7 @@ public final class RecoverCommand implements Callable<Integer> {
 
     private static String withoutBackup(@Nullable Location location, String failure) {
         if (location == null) {
-            return "This node has no backup.to, so no backup is compared.";
+            return "This node has no backup.to, so no backup is compared. If its service sets LATTICE_BACKUP_TO, set that here too.";
         }
         return failure.isEmpty()
                 ? "There is no backup at %s. If that is a share, check that it is mounted."

@@ -9,8 +9,8 @@ import io.lattice.proto.recovery.GroupCopy;
 import io.lattice.proto.recovery.GroupLayout;
 import io.lattice.proto.recovery.NodeSurvey;
 import io.lattice.proto.recovery.TenantData;
-import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.node.SurveyedCluster;
+import io.lattice.server.recovery.SavedData;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// One Raft group, with what the nodes have of it.
-record SurveyedGroup(String name, GroupLayout layout, SurveyedCluster cluster) {
+record SurveyedGroup(
+        String name, GroupLayout layout, SurveyedCluster cluster, List<SavedCluster> saved) {
     /// Raft's order of logs.
     static final Comparator<GroupCopy> BY_AGE =
             Comparator.comparingLong(GroupCopy::getTerm).thenComparingLong(GroupCopy::getIndex);
@@ -61,7 +62,7 @@ record SurveyedGroup(String name, GroupLayout layout, SurveyedCluster cluster) {
             saved.forEach(point -> point.groups().forEach(layouts::putIfAbsent));
         }
         return layouts.entrySet().stream()
-                .map(group -> new SurveyedGroup(group.getKey(), group.getValue(), cluster))
+                .map(group -> new SurveyedGroup(group.getKey(), group.getValue(), cluster, saved))
                 .toList();
     }
 
@@ -156,14 +157,28 @@ record SurveyedGroup(String name, GroupLayout layout, SurveyedCluster cluster) {
     /// Returns whether the group serves, and its backup waits for no decision.
     boolean isSettled() {
         String leader = leader();
-        return leader != null && refusals(copyOf(leader)).isEmpty();
+        return leader != null && refusals(copyOf(leader)).isEmpty() && !beganEmptyBesideBackup();
+    }
+
+    /// Returns whether the leader lacks saved data, and has never had a backup. Such a group does not notice that itself
+    /// while a founding member is absent, because the backup waits for the feature level.
+    boolean beganEmptyBesideBackup() {
+        String leader = leader();
+        if (leader == null) {
+            return false;
+        }
+        GroupCopy copy = copyOf(leader);
+        return copy.getTenantsMap().values().stream()
+                        .map(TenantData::getBackup)
+                        .allMatch(mark -> mark.getTimeline().isEmpty() && !mark.hasSource())
+                && saved.stream().anyMatch(point -> !point.missingIn(name, copy).isEmpty());
     }
 
     /// Returns the tenants whose backup waits for a take-over.
     static Set<String> refusals(GroupCopy copy) {
         return Maps.filterValues(
                         copy.getTenantsMap(),
-                        tenant -> HostedTenant.awaitsTakeOver(tenant.getBackup()))
+                        tenant -> SavedData.awaitsTakeOver(tenant.getBackup()))
                 .keySet();
     }
 

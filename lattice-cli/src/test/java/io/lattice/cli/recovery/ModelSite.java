@@ -12,8 +12,8 @@ import io.lattice.proto.admin.EraseTenantResponse;
 import io.lattice.proto.admin.TenantCopy;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.recovery.GroupCopy;
-import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.node.NodeSurveys;
+import io.lattice.server.recovery.SavedData;
 import io.lattice.server.simulation.ManualClock;
 import io.lattice.server.simulation.SimulatedNode;
 import io.lattice.server.time.Moments;
@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster of three nodes with its backup, a standby and old images of its disks. The nodes share one real store,
@@ -327,7 +328,7 @@ final class ModelSite {
                             node.isBackedUp()
                                     || node.directory.hosted().stream()
                                             .anyMatch(tenant ->
-                                                    HostedTenant.awaitsTakeOver(
+                                                    SavedData.awaitsTakeOver(
                                                             tenant.state().backup())))
                     .as("the cluster is backed up or says why not")
                     .isTrue();
@@ -384,6 +385,26 @@ final class ModelSite {
 
     void forceStale() throws Exception {
         replaceCluster(forced(oldDisks, "stale", 0));
+    }
+
+    /// Starts older disks beside a share that is not mounted yet, and takes the backup over as soon as it is.
+    void mountLate(boolean forced, boolean savesMeanwhile) throws Exception {
+        expected.goBack();
+        Disks old = forced ? forced(oldDisks, "stale", 0) : oldDisks;
+        old.image.putInto(machine.data);
+        machine.mount(Image.EMPTY);
+        try (SimulatedNode node = machine.start(old.life, clock)) {
+            if (savesMeanwhile) {
+                node.backUp(false);
+            }
+            machine.mount(backup.image);
+            node.backUp(true);
+            Awaitility.await()
+                    .atMost(SimulatedNode.TIMEOUT)
+                    .untilAsserted(() -> expected.checkAccess(node));
+        } finally {
+            machine.forgetMount();
+        }
     }
 
     void forceCurrent(long bump) throws Exception {

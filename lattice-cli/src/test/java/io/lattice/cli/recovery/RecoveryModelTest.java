@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
@@ -183,6 +184,13 @@ class RecoveryModelTest {
             sequence = sequence.then(name, Maps.uniqueIndex(STEPS, Step::name).get(name).action);
         }
         sequence.recover();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void aShareThatIsMountedLateStillRevokes(boolean forced, boolean savesMeanwhile)
+            throws Exception {
+        first.branch().mountLate(forced, savesMeanwhile);
     }
 
     static LongStream seeds() {

@@ -254,6 +254,21 @@ class RecoverCommandTest {
     }
 
     @Test
+    void aMajorityThatBeganEmptyIsRestoredWhileTheThirdNodeIsDown() {
+        start("empty-majority", 3, 3);
+        cluster.takeDown(2);
+        lose(0, 1);
+        IntStream.of(0, 1).forEach(cluster::startNode);
+        IntStream.of(0, 1).forEach(cluster::awaitReady);
+
+        RecoveryAdvice advice = advice(0, RESTORE, REPLACE_DISK);
+
+        assertThat(advice.getChoices(1).getLossesList()).containsExactly("all data on n3");
+        follow(advice.getChoices(0));
+        awaitServed("first");
+    }
+
+    @Test
     void aLostGroupAndALostClusterAreRestored() {
         start("groups", 1, 2);
         lose(1);

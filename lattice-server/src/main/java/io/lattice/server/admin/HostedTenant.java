@@ -70,14 +70,6 @@ public record HostedTenant(Tenant tenant, GroupReplica group) {
                 .orElse("");
     }
 
-    /// Returns whether a backup fails until an administrator decides which data counts. A mark records a cluster that
-    /// does not own the location only by the advice in its failure.
-    public static boolean awaitsTakeOver(BackupMark mark) {
-        return mark.getUnrelated()
-                || !mark.getConflict().isEmpty()
-                || mark.getSegmentFailure().contains("--take-over");
-    }
-
     private static TenantBackup.State backupState(Keyspace state, int featureLevel) {
         BackupMark mark = state.backup();
         if (featureLevel < FeatureLevel.BACKUPS) {

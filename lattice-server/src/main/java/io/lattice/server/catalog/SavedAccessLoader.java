@@ -12,10 +12,12 @@ import io.lattice.proto.peer.WriteCatalogRequest;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupReplica;
+import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.placement.SavedTenants;
 import io.lattice.server.recovery.SavedAccess;
 import io.lattice.server.recovery.SavedCatalog;
 import io.lattice.server.recovery.SavedData;
+import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
@@ -24,13 +26,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Gives a first group that lacks changes of the catalog in its backup the [SavedAccess]. The node applies that before
-/// it serves clients. A virtual thread stores it in the catalog once the group has the feature level.
+/// it serves clients. A poll on a virtual thread stores it in the catalog once the group has the feature level.
+///
+/// A share that is not mounted looks like an empty location. The poll therefore compares again while a catalog that was
+/// once saved is missing, and while the backup waits for a take-over.
 public final class SavedAccessLoader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SavedAccessLoader.class);
 
@@ -46,7 +50,18 @@ public final class SavedAccessLoader implements AutoCloseable {
     /// Whether the first group begins with a restored or forced state in this process.
     private final boolean founding;
 
-    private volatile @Nullable Thread thread;
+    private volatile @Nullable PeriodicTask task;
+
+    // Only the start, and then the poll, use these fields.
+
+    /// The start that has yet to be compared with the backup.
+    private @Nullable Start pending;
+
+    /// The last point that was read, so that the poll does not download it again.
+    private String readPoint = "";
+
+    private @Nullable Binding stored;
+    private boolean awaitsLevel;
 
     /// The saved access, as it applies on top of a catalog until that catalog's next change has stored it.
     ///
@@ -55,10 +70,23 @@ public final class SavedAccessLoader implements AutoCloseable {
     /// @param revision the revision of the catalog that is bound
     record Binding(SavedAccess access, CatalogCopy saved, String point, long revision) {}
 
-    /// The first group when the node started.
+    /// The first group when the node started, or as a start would find it now.
     ///
     /// @param newLife whether it is empty, forced or restored, and so belongs to whatever its location has
-    private record Start(Keyspace catalog, boolean empty, boolean newLife) {}
+    private record Start(Keyspace catalog, boolean empty, boolean newLife) {
+        static Start of(GroupReplica first, boolean founding) {
+            Iterable<Keyspace> all = first.store().keyspaces().all();
+            boolean empty = Iterables.all(all, Keyspace::isUnused);
+            boolean forced =
+                    Iterables.any(all, state -> state.backup().getSource().getForcedRevision() > 0);
+            return new Start(catalogOf(first), empty, empty || forced || founding);
+        }
+
+        boolean wasSaved() {
+            BackupMark mark = catalog.backup();
+            return !mark.getTimeline().isEmpty() || !mark.getSource().getTimeline().isEmpty();
+        }
+    }
 
     /// Creates the loader, without reading the backup. The node must not have opened its groups yet.
     public SavedAccessLoader(
@@ -74,18 +102,14 @@ public final class SavedAccessLoader implements AutoCloseable {
     ///
     /// @throws IOException if the group is empty, and the backup has a catalog that cannot be read
     public void start(GroupReplica first) throws IOException {
-        Iterable<Keyspace> all = first.store().keyspaces().all();
-        boolean empty = Iterables.all(all, Keyspace::isUnused);
-        boolean forced =
-                Iterables.any(all, state -> state.backup().getSource().getForcedRevision() > 0);
-        Start start = new Start(catalogOf(first), empty, empty || forced || founding);
+        Start start = Start.of(first, founding);
+        pending = start;
         SavedData newest = null;
         try {
             newest = backup.newestCatalog("");
-            bind(start, start.catalog, newest);
-            run(() -> store(first));
+            compare(start, start.catalog, newest);
         } catch (IOException e) {
-            if (newest != null && empty) {
+            if (newest != null && start.empty) {
                 throw new IOException(
                         "this cluster is empty, and cannot read whom the catalog in its backup refuses: %s. Mend that, restore the cluster, or change backup.to"
                                 .formatted(e.getMessage()),
@@ -94,44 +118,53 @@ public final class SavedAccessLoader implements AutoCloseable {
             LOG.warn(
                     "the revocations in the backup apply only once it can be read: {}",
                     e.getMessage());
-            run(() -> {
-                awaitBinding(first, start);
-                store(first);
-            });
         }
+        PeriodicTask polls =
+                PeriodicTask.onThread(
+                        Thread.ofVirtual().name("lattice-saved-access"),
+                        () -> awaitsLevel ? LEVEL_PAUSE : RETRY_PAUSE,
+                        () -> poll(first),
+                        e ->
+                                LOG.warn(
+                                        "the access of the backup's catalog is not stored yet: {}",
+                                        e.toString()));
+        task = polls;
+        polls.startNow();
     }
 
-    private void run(Blocking.Task task) {
-        thread =
-                Thread.ofVirtual()
-                        .name("lattice-saved-access")
-                        .start(() -> {
-                            try {
-                                task.run();
-                            } catch (InterruptedException | CancellationException e) {
-                                LOG.debug("the node stops", e);
-                            }
-                        });
-    }
-
-    private void awaitBinding(GroupReplica first, Start start) throws InterruptedException {
-        while (true) {
-            Thread.sleep(RETRY_PAUSE);
-            try {
-                Keyspace now = catalogOf(first);
-                String timeline = now.backup().getTimeline();
-                // The backup may have noticed older disks first, and have left their timeline.
-                boolean forked =
-                        !now.backup().getConflict().isEmpty()
-                                && !timeline.equals(start.catalog.backup().getTimeline());
-                bind(
-                        start,
-                        forked ? start.catalog : now,
-                        backup.newestCatalog(forked ? timeline : ""));
-                return;
-            } catch (IOException e) {
-                LOG.debug("the catalog in the backup is read again", e);
+    private void poll(GroupReplica first) throws IOException, InterruptedException {
+        try {
+            if (unstored(manifest.held()) == null && (pending != null || isRefused(first))) {
+                compareAgain(first);
             }
+        } catch (IOException | StoreUnavailableException e) {
+            LOG.debug("the catalog is compared with the backup again", e);
+        }
+        store(first);
+    }
+
+    private static boolean isRefused(GroupReplica first) {
+        return Iterables.any(
+                first.store().keyspaces().all(), state -> SavedData.awaitsTakeOver(state.backup()));
+    }
+
+    private void compareAgain(GroupReplica first) throws IOException {
+        Start start = pending != null ? pending : Start.of(first, false);
+        Keyspace now = catalogOf(first);
+        String timeline = now.backup().getTimeline();
+        // The backup may have found the location first, and have begun a timeline above the saved
+        // one.
+        boolean left = start.wasSaved() && !timeline.equals(start.catalog.backup().getTimeline());
+        compare(start, left ? start.catalog : now, backup.newestCatalog(left ? timeline : ""));
+    }
+
+    private void compare(Start start, Keyspace state, @Nullable SavedData newest)
+            throws IOException {
+        if (newest != null) {
+            bind(start, state, newest);
+        }
+        if (newest != null || !start.wasSaved()) {
+            pending = null;
         }
     }
 
@@ -139,12 +172,11 @@ public final class SavedAccessLoader implements AutoCloseable {
         return first.keyspace(StandaloneManifest.CATALOG_KEYSPACE);
     }
 
-    private void bind(Start start, Keyspace state, @Nullable SavedData newest) throws IOException {
+    private void bind(Start start, Keyspace state, SavedData newest) throws IOException {
         CatalogCopy own = manifest.held().copy();
 
         BackupMark mark = state.backup();
-        if (newest == null
-                || (newest.isKnownTo(state) && !newest.hasGrownSince(mark.getSource()))) {
+        if (newest.isKnownTo(state) && !newest.hasGrownSince(mark.getSource())) {
             return;
         }
         String point =
@@ -152,7 +184,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                         + newest.timeline().id()
                         + "-"
                         + newest.last().revision();
-        if (CatalogHistories.of(own).containsChanges(point)) {
+        if (point.equals(readPoint) || CatalogHistories.of(own).containsChanges(point)) {
             return;
         }
         // Unlike a force or a restore, older disks still have a timeline of their own.
@@ -161,6 +193,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                 backup.readCatalog(newest, olderDisks ? state.revision() : Long.MAX_VALUE, scratch);
         Map<String, ByteString> keys = new HashMap<>(read.keys());
         CatalogCopy saved = history(keys.remove(CatalogKeyspace.CHANGED.toStringUtf8()), newest);
+        readPoint = point;
         boolean sameTimeline = mark.getTimeline().equals(newest.timeline().id());
         boolean related =
                 start.newLife
@@ -201,32 +234,27 @@ public final class SavedAccessLoader implements AutoCloseable {
                 : copy.setHistory(CatalogHistory.parseFrom(stored)).build();
     }
 
+    private @Nullable Binding unstored(CatalogManifest.Held held) {
+        Binding binding = manifest.bindingOf(held.copy());
+        return binding == null || binding.equals(stored) ? null : binding;
+    }
+
     /// While a surviving node disputes the catalog, the storing is left to `lattice catalog rebuild`.
-    private void store(GroupReplica first) throws InterruptedException {
-        while (true) {
-            CatalogManifest.Held held = manifest.held();
-            Binding binding = manifest.bindingOf(held.copy());
-            if (binding == null) {
-                return;
-            }
-            try {
-                if (first.has(FeatureLevel.IDENTITIES) && manifest.rivals().isEmpty()) {
-                    // If this change loses against another, that one ends the binding.
-                    var _ =
-                            CatalogKeyspace.store(
-                                    first,
-                                    change(held, binding.access),
-                                    manifest.withBinding(CatalogHistories.of(held.copy())),
-                                    Blocking.deadline(STORE_TIMEOUT));
-                    return;
-                }
-                Thread.sleep(LEVEL_PAUSE);
-            } catch (IOException | RuntimeException e) {
-                LOG.warn(
-                        "the access of the backup's catalog applies, but is not stored yet: {}",
-                        e.getMessage());
-                Thread.sleep(RETRY_PAUSE);
-            }
+    private void store(GroupReplica first) throws IOException, InterruptedException {
+        CatalogManifest.Held held = manifest.held();
+        Binding binding = unstored(held);
+        awaitsLevel =
+                binding != null
+                        && !(first.has(FeatureLevel.IDENTITIES) && manifest.rivals().isEmpty());
+        if (binding != null && !awaitsLevel) {
+            // If this change loses against another, that one ends the binding.
+            var _ =
+                    CatalogKeyspace.store(
+                            first,
+                            change(held, binding.access),
+                            manifest.withBinding(CatalogHistories.of(held.copy())),
+                            Blocking.deadline(STORE_TIMEOUT));
+            stored = binding;
         }
     }
 
@@ -242,9 +270,9 @@ public final class SavedAccessLoader implements AutoCloseable {
 
     @Override
     public void close() {
-        Thread running = thread;
-        if (running != null) {
-            running.interrupt();
+        PeriodicTask polls = task;
+        if (polls != null) {
+            polls.stop();
         }
     }
 }

@@ -74,6 +74,14 @@ public record SavedData(TimelineId timeline, ObjectName last) {
         return saved == null || saved.isKnownTo(state) ? null : saved;
     }
 
+    /// Returns whether a backup fails until an administrator decides which data counts. A mark records a cluster that
+    /// does not own the location only by the advice in its failure.
+    public static boolean awaitsTakeOver(BackupMark mark) {
+        return mark.getUnrelated()
+                || !mark.getConflict().isEmpty()
+                || mark.getSegmentFailure().contains("--take-over");
+    }
+
     /// Returns whether a keyspace has this data, or an operator has restored an earlier point in view of it.
     public boolean isKnownTo(Keyspace state) {
         BackupMark mark = state.backup();

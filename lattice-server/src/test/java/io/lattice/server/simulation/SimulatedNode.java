@@ -84,6 +84,7 @@ public final class SimulatedNode implements GroupCalls, AutoCloseable {
     private final GroupsService service = new GroupsService(_ -> null);
     private final ManualClock clock;
     private final PolledBackup backup;
+    private final SavedAccessLoader loader;
 
     /// Starts on a data directory, which may be empty or restored.
     public SimulatedNode(LatticeConfig config, String lifeId, ManualClock clock)
@@ -99,8 +100,7 @@ public final class SimulatedNode implements GroupCalls, AutoCloseable {
         this.directory =
                 new TenantDirectory(tenants, _ -> member(), manifest::hasCatalog, (_, _) -> false);
         this.backup = new PolledBackup(config.backup().to(), lifeId, directory::hosted, clock);
-        SavedAccessLoader loader =
-                new SavedAccessLoader(manifest, backup.savedTenants(), life, data);
+        this.loader = new SavedAccessLoader(manifest, backup.savedTenants(), life, data);
         new RestoredState(data, data.resolve(GROUP)).take();
         this.group =
                 new StoreReplica(
@@ -292,6 +292,7 @@ public final class SimulatedNode implements GroupCalls, AutoCloseable {
 
     @Override
     public void close() {
+        loader.close();
         backup.close();
         group.close();
     }
