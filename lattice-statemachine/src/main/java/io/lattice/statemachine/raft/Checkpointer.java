@@ -1,7 +1,9 @@
 package io.lattice.statemachine.raft;
 
+import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.metrics.Activity;
@@ -33,7 +35,7 @@ final class Checkpointer {
 
     /// The number of applied commands that triggers a flush. A restart replays at most this many,
     /// plus those applied during a flush: about one second of work for a freshly started process.
-    /// Each entry counts as its commands plus one.
+    /// Each entry counts as its commands plus one, and a transaction as its operations.
     static final long FLUSH_COMMANDS = 20_000;
 
     static final long FLUSH_BYTES = 32L << 20;
@@ -95,7 +97,9 @@ final class Checkpointer {
         discardOvertaken(position.index());
         unflushedCommands++;
         for (Proposal proposal : batch.getProposalsList()) {
-            unflushedCommands += proposal.getCommandsCount();
+            for (Command command : proposal.getCommandsList()) {
+                unflushedCommands += operations(command);
+            }
         }
         int swept = store.takeSweptKeys();
         unflushedCommands += swept / SWEPT_PER_COMMAND;
@@ -118,6 +122,11 @@ final class Checkpointer {
             }
             thread.execute(() -> save(store, checkpoint));
         }
+    }
+
+    private static int operations(Command command) {
+        TxnRequest txn = command.getTxn();
+        return Math.max(1, Math.max(txn.getSuccessCount(), txn.getFailureCount()));
     }
 
     /// Deletes a partially received snapshot once log replication, for example from another leader,

@@ -86,18 +86,20 @@ class CheckpointerTest {
     }
 
     @Test
+    void aTransactionCountsAsItsOperations() {
+        for (int txn = 0; txn < Checkpointer.FLUSH_COMMANDS / KEYS_PER_TXN; txn++) {
+            assertThat(durable()).isEqualTo(-1);
+            apply(puts(txn));
+        }
+
+        await().until(() -> durable() == index);
+    }
+
+    @Test
     void theEndOfALongDeletionIsFlushed() {
         for (int txn = 0; txn < 40; txn++) {
-            int first = txn * KEYS_PER_TXN;
-            apply(
-                    Command.newBuilder()
-                            .setKeyspace(1)
-                            .setTxn(
-                                    success(
-                                            IntStream.range(first, first + KEYS_PER_TXN)
-                                                    .mapToObj(
-                                                            i -> op(put("k%05d".formatted(i), "")))
-                                                    .toArray(RequestOp[]::new))));
+            // The checkpointer is not told, because it would flush these.
+            store.apply(new LogPosition(1, ++index), batchOf(puts(txn)), _ -> false);
         }
         apply(Command.newBuilder().setKeyspace(1).setDeleteRange(delete("k", "l")));
         assertThat(durable()).isEqualTo(-1);
@@ -142,11 +144,24 @@ class CheckpointerTest {
         }
     }
 
+    private static Command.Builder puts(int txn) {
+        return Command.newBuilder()
+                .setKeyspace(1)
+                .setTxn(
+                        success(
+                                IntStream.range(txn * KEYS_PER_TXN, (txn + 1) * KEYS_PER_TXN)
+                                        .mapToObj(i -> op(put("k%05d".formatted(i), "")))
+                                        .toArray(RequestOp[]::new)));
+    }
+
+    private static CommandBatch batchOf(Command.Builder command) {
+        return CommandBatch.newBuilder()
+                .addProposals(Proposal.newBuilder().addCommands(command))
+                .build();
+    }
+
     private void apply(Command.Builder command) {
-        CommandBatch batch =
-                CommandBatch.newBuilder()
-                        .addProposals(Proposal.newBuilder().addCommands(command))
-                        .build();
+        CommandBatch batch = batchOf(command);
         LogPosition position = new LogPosition(1, ++index);
         store.apply(position, batch, _ -> false);
         checkpointer.applied(store, position, batch, batch.getSerializedSize());
