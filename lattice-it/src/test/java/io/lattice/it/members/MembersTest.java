@@ -233,6 +233,8 @@ class MembersTest {
                 "n2 refuses to add a member right after its start",
                 Machines.LIMIT,
                 () -> {
+                    // A checkpoint spares the replay, which could outlast the node's youth.
+                    lattice.etcdctl(1).run("defrag").orThrow();
                     lattice.process(1).kill();
                     assertThat(
                                     lattice.etcdctl(0)
