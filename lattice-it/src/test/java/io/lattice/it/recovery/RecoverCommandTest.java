@@ -248,7 +248,7 @@ class RecoverCommandTest {
         lose(0);
         cluster.startAll();
         RecoveryAdvice advice = advice(0, RESTORE, TAKE_OVER);
-        assertThat(grown.lattice("status").out()).contains("PROBLEM");
+        grown.await("the problem", () -> grown.lattice("status").out().contains("PROBLEM"));
         follow(advice.getChoices(0));
         awaitServed("newest");
     }
