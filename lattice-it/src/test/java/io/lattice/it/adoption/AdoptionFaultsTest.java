@@ -394,6 +394,9 @@ class AdoptionFaultsTest {
                                         .setTenant("copy")
                                         .setId(id)
                                         .build());
+        var _ = trial.await("the copy is deleted", AdoptionStatus::getClosed);
+        // The empty tenant must not hide the copy, even when it is asked for a backup.
+        var _ = trial.run("backup", "now").orThrow();
 
         var _ =
                 trial.run("backup", "restore", "--from=" + backup, "--output=" + snapshot)

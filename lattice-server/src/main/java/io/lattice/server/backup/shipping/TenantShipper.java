@@ -191,7 +191,8 @@ final class TenantShipper {
             requireNoLaterTimeline(tenant, mark, upkeep);
         }
         shipping.continuity().require(shipping.store(), tenant);
-        if (isBlank(tenant.state()) && !mayBeginBlank(tenant, mark)) {
+        boolean blank = isBlank(tenant.state());
+        if (blank && !mayBeginBlank(tenant, mark)) {
             var _ =
                     Marks.change(
                             tenant,
@@ -229,9 +230,13 @@ final class TenantShipper {
         watched = rivalry;
         watchDue = false;
         checked = true;
-        if (!tenant.state().backup().getHeld()) {
+        Keyspace state = tenant.state();
+        if (!blank && isBlank(state)) {
+            throw new CancellationException("the copy of an etcd was deleted meanwhile");
+        }
+        if (!state.backup().getHeld()) {
             upkeep.requireWritable();
-            beginChain(tenant);
+            beginChain(tenant, state.backup().getTimeline());
         }
         shipIfDue(tenant);
     }
@@ -372,16 +377,17 @@ final class TenantShipper {
         return !shipping.store().keyId().equals(mark.getBase().getKeyId());
     }
 
-    /// Returns whether a tenant has no data and no backup of its own, and was not restored.
+    /// Returns whether a tenant has no data and no backup of its own, and was not restored. The empty source of a
+    /// cancelled adoption is no restore, so the copy's backup stays the newest until the tenant has data again.
     private static boolean isBlank(Keyspace state) {
         return state.isUnused()
                 && state.backup().getTimeline().isEmpty()
-                && !state.backup().hasSource();
+                && state.backup().getSource().equals(BackupMark.Source.getDefaultInstance());
     }
 
     /// Sets the hold at the current revision. Segments follow from there, and need a new base.
-    private void beginChain(HostedTenant tenant) throws IOException, InterruptedException {
-        String known = tenant.state().backup().getTimeline();
+    private void beginChain(HostedTenant tenant, String known)
+            throws IOException, InterruptedException {
         String timeline = known.isEmpty() ? beginTimeline(tenant).id() : known;
         BackupMark begun =
                 Marks.change(
