@@ -29,6 +29,21 @@ def compiler_seconds(pid: int) -> float:
     return sum(int(_text(pid, f"task/{thread}/schedstat").split()[0]) for thread in compilers) / 1e9
 
 
+class Usage:
+    """The CPU time that some processes have taken since this object was made."""
+
+    def __init__(self, pids: list[int]) -> None:
+        self._pids = pids
+        self._seconds = sum(map(cpu_seconds, pids))
+        self._compiling = sum(map(compiler_seconds, pids))
+
+    def seconds(self) -> float:
+        return sum(map(cpu_seconds, self._pids)) - self._seconds
+
+    def compiler_share(self) -> float:
+        return (sum(map(compiler_seconds, self._pids)) - self._compiling) / self.seconds()
+
+
 def holdings(pid: int) -> dict[str, int]:
     """Resident memory in bytes (of that, what isn't backed by files), threads, open files."""
     status = dict(line.split(":", 1) for line in _text(pid, "status").splitlines())
