@@ -54,7 +54,7 @@ class TenantArchiveTest {
 
     private void own(String life, Owners.Way way) throws IOException {
         Owners owners = Owners.list(store);
-        owners.writeTerm(store, life, owners.owner(), way);
+        var _ = owners.writeTerm(store, life, owners.owner(), way);
     }
 
     private TimelineId withoutNotes(int ordinal, long second) throws IOException {

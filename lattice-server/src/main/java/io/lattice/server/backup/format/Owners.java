@@ -194,20 +194,19 @@ public final class Owners {
                 .orElse(settings.isEmpty() ? null : settings.lastEntry().getValue());
     }
 
-    /// Begins the next term.
+    /// Begins the next term, and returns the random part of its note.
     ///
     /// @param parent the life whose timelines precede this life's; it counts only in a life's first term
-    public void writeTerm(ObjectStore store, String life, String parent, Way way)
+    public String writeTerm(ObjectStore store, String life, String parent, Way way)
             throws IOException {
-        var _ =
-                Notes.write(
-                        store,
-                        FOLDER,
-                        "owner",
-                        termNumber() + 1,
-                        life,
-                        parent,
-                        way.name().toLowerCase(Locale.ROOT));
+        return Notes.write(
+                store,
+                FOLDER,
+                "owner",
+                termNumber() + 1,
+                life,
+                parent,
+                way.name().toLowerCase(Locale.ROOT));
     }
 
     /// Records the owner's settings.
@@ -258,8 +257,13 @@ public final class Owners {
 
     /// Deletes a claim, and then its denials.
     public void delete(ObjectStore store, Claim claim) throws IOException {
+        delete(store, claim.life, claim.id);
+    }
+
+    /// Deletes a life's note with a given random part, and then the notes that refer to it.
+    public void delete(ObjectStore store, String life, String random) throws IOException {
         for (String name : names) {
-            if (name.contains(claim.life) && name.contains("-" + claim.id)) {
+            if (name.contains(life) && name.contains("-" + random)) {
                 store.delete(FOLDER + "/" + name);
             }
         }

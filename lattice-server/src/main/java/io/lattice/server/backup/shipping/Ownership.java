@@ -392,12 +392,28 @@ final class Ownership {
 
     private void beginTerm(BackupMark mark, String parent, Owners.Way way) throws IOException {
         var _ = requireKey(mark);
-        owners.writeTerm(store, life, parent, way);
+        String asking = life;
+        boolean first = owners.owner().isEmpty();
+        String note = owners.writeTerm(store, asking, parent, way);
+        if (first) {
+            withdrawIfOwned(asking, note);
+        }
         list();
         if (!isOwner()) {
             throw NotOwnerException.undecided();
         }
         LOG.info("life {} of this cluster owns the backup's location", life);
+    }
+
+    /// A share that is not mounted lists as empty, and may be back for the write. A first term would then displace
+    /// the real owner, or cut this life off from its predecessors.
+    private void withdrawIfOwned(String asking, String note) throws IOException {
+        Owners now = Owners.list(store);
+        if (now.lives().stream().anyMatch(other -> !other.equals(asking))) {
+            now.delete(store, asking, note);
+            list();
+            throw NotOwnerException.undecided();
+        }
     }
 
     /// Returns the key that the location is to have. A tenant without a base has no key of its own for
