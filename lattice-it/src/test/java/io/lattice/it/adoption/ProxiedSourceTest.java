@@ -32,6 +32,10 @@ class ProxiedSourceTest {
     private static final String REFUSED = "found an HTTP/2 proxy, which ";
 
     @AutoClose private static Forwarder address;
+
+    /// No tenant follows this address, so no other call takes a turn in a proxy behind it.
+    @AutoClose private static Forwarder unusedAddress;
+
     private static TestCluster etcd;
     private static TestCluster lattice;
 
@@ -42,11 +46,13 @@ class ProxiedSourceTest {
     static void startClusters() throws IOException {
         etcd = clusters.plain("etcd", new EtcdKind(false), 1);
         address = new Forwarder(etcd);
+        unusedAddress = new Forwarder(etcd);
         lattice =
                 clusters.plain(
                         "lattice",
                         new LatticeKind(
                                 Trial.source("prod", address.url())
+                                        + Trial.source("unused", unusedAddress.url())
                                         + Trial.tenant("refused")
                                         + Trial.tenant("tcp")
                                         + Trial.tenant("later")),
@@ -83,10 +89,11 @@ class ProxiedSourceTest {
     }
 
     @Test
-    void aProxyThatSpreadsCallsIsRefused() throws IOException {
-        address.redirect(start(Proxy.HAPROXY_HTTP, clusters.plain("two", new EtcdKind(false), 2)));
+    void aProxyThatSpreadsFewOfTheCallsIsRefused() throws IOException {
+        TestCluster two = clusters.plain("two", new EtcdKind(false), 2);
+        unusedAddress.redirect(start(Proxy.HAPROXY_HTTP, two));
 
-        assertThatThrownBy(() -> new Trial(etcd, lattice, "refused").start("prod"))
+        assertThatThrownBy(() -> new Trial(etcd, lattice, "refused").start("unused"))
                 .hasMessageContaining(REFUSED + "spreads");
     }
 

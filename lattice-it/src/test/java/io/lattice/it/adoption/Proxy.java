@@ -45,8 +45,8 @@ enum Proxy {
                 mode http
                 bind @address proto h2
                 balance roundrobin
-                server etcd @target proto h2
-                server second @second proto h2
+                server etcd @target proto h2 weight 8
+                server second @second proto h2 weight 1
             """;
 
     private static final String HAPROXY_TCP_CONFIG =

@@ -28,7 +28,8 @@ record MemberCheck(SourceMember member) {
     /// etcd's own `grpc-proxy` ignores the requested ID of a watch, and counts from 0.
     private static final long WATCH_ID = 7;
 
-    private static final int READS = 3;
+    /// Other clients' calls take turns with these reads, so a few of them may well reach the same member.
+    private static final int READS = 12;
 
     /// Connects, logs in, and returns the status of a working voter, which may be behind a proxy.
     StatusResponse requireVoter() throws SourceException {
