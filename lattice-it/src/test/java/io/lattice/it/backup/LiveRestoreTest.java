@@ -188,9 +188,7 @@ class LiveRestoreTest {
         node.run("tenant", "create", "shop").orThrow();
         node.put("shop", "k", "one");
         node.awaitSaved("shop");
-        List<String> follow =
-                node.connected(
-                        "backup", "follow", "--from", folder, "--tenant=shop", "--into=copy");
+        List<String> follow = followIntoCopy(node, folder, "shop");
         run(follow, "--once").orThrow();
         node.put("shop", "k", "two");
         TimelineId timeline =
@@ -205,14 +203,19 @@ class LiveRestoreTest {
         }
         node.put("shop", "k", "three");
         node.run("backup", "now", "--tenant=shop", "--base").orThrow();
+        // The node would leave its timeline if it found the mark, so only a copy gets that.
+        Path damaged = Files.createDirectory(folder("damaged"));
+        run(List.of("cp", "-a", folder.resolve("shop").toString(), damaged.toString())).orThrow();
         for (ObjectName segment : lost) {
-            Files.delete(folder.resolve(timeline.path(segment)));
+            Files.delete(damaged.resolve(timeline.path(segment)));
         }
-        // The timeline goes on after this mark, so a copy of the cluster has written it.
-        Files.createFile(folder.resolve(new ErasureMark(timeline, 1_000_000_000).path()));
+        // The timeline goes on after this mark, as in the backups of version 0.4.0.
+        Files.createFile(damaged.resolve(new ErasureMark(timeline, 1_000_000_000).path()));
+        List<String> followDamaged = followIntoCopy(node, damaged, "shop");
 
-        assertThat(run(follow, "--once").err()).contains("is missing", "--start-over");
-        assertThat(run(follow, "--once", "--start-over").orThrow().out()).contains("at revision 4");
+        assertThat(run(followDamaged, "--once").err()).contains("is missing", "--start-over");
+        assertThat(run(followDamaged, "--once", "--start-over").orThrow().out())
+                .contains("at revision 4");
 
         recreate(node, "shop");
         node.put("shop", "k", "of the next owner");
