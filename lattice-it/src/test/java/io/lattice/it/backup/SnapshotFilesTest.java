@@ -204,6 +204,8 @@ class SnapshotFilesTest {
     @Order(2)
     void etcdGetsItBackWithWhatWasWrittenSince() throws IOException {
         fill(lattice.client(1), LEASE + 1);
+        // As in etcd, a snapshot has only what its member has applied. This read waits for that.
+        assertThat(lattice.client(0).revision()).isEqualTo(lattice.client(1).revision());
         Path saved = save(lattice, "lattice.db");
         String status = run(ETCDUTL, "snapshot", "status", saved.toString()).out();
         TestCluster back = restoredEtcd("back", saved);

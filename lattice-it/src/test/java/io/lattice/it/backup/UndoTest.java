@@ -248,12 +248,13 @@ class UndoTest {
     }
 
     @Test
-    void thePlanSaysHowManyLaterRevisionsTheBackupLacks() {
+    void thePlanSaysHowManyLaterRevisionsTheBackupLacks() throws IOException {
         put("gap/lost", "old");
         long mistake = delete("gap/");
         awaitBackup();
-        Path older = CLUSTERS.directory("older-backup");
-        Command.run(LIMIT, List.of("cp", "-aT", backup.toString(), older.toString())).orThrow();
+        // The node keeps replacing its notes beside the tenant's folder, which would make cp fail.
+        Path older = Files.createDirectory(CLUSTERS.directory("older-backup"));
+        Command.run(LIMIT, List.of("cp", "-a", backup + "/default", older.toString())).orThrow();
         for (int i = 0; i < 3; i++) {
             put("gap0", "value");
         }

@@ -105,6 +105,13 @@ class ReassignedCertificateTest {
                         CLUSTERS.directory("user-console.log"),
                         user.presenting("--write"))) {
             assertThat(call(console, "status", "{}").body()).contains("permission denied");
+            // If the question at the start has timed out, the console repeats it before a read.
+            grown.await(
+                    "the console knows its tenant",
+                    () -> {
+                        var _ = call(console, "browse", "{}");
+                        return call(console, "session", "{}").body().contains("before");
+                    });
             operator.lattice("tenant set before --identity=no-user").orThrow();
             operator.lattice("tenant create after --identity=user").orThrow();
 

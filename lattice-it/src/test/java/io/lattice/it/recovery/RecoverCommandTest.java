@@ -132,7 +132,7 @@ class RecoverCommandTest {
     private void administer(String command) {
         if (command.startsWith("etcdctl")) {
             shell(
-                    "export PATH=%s:$PATH ETCDCTL_ENDPOINTS=%s; %s"
+                    "export PATH=%s:$PATH ETCDCTL_ENDPOINTS=%s ETCDCTL_DIAL_TIMEOUT=20s ETCDCTL_COMMAND_TIMEOUT=30s; %s"
                             .formatted(
                                     Tools.pinned("etcdctl").getParent(),
                                     cluster.clientUrl(0),
@@ -300,7 +300,10 @@ class RecoverCommandTest {
         IntStream.range(0, 3).forEach(cluster::startNode);
         grown.await(
                 "all copies are known",
-                () -> advice(0, FORCE, RESTORE).getChoices(0).getCondition().isEmpty());
+                () -> {
+                    Choice first = advice(0, FORCE, RESTORE).getChoices(0);
+                    return first.getTitle().contains("group g2") && first.getCondition().isEmpty();
+                });
         Choice force = advice(0, FORCE, RESTORE).getChoices(0);
         assertThat(force.getLossesList())
                 .noneMatch(loss -> loss.contains("backup") || loss.contains("last writes"));
