@@ -155,6 +155,8 @@ public final class HealthMonitor implements AutoCloseable {
         if (comparing || peers.isAnyLeaving() || unassessedMs >= CALM_INTERVAL_MS) {
             assess(open);
             unassessedMs = 0;
+            // One long sleep after a first symptom could use up a member's whole patience.
+            comparing |= !peers.isEmpty() && open.stream().anyMatch(GroupHealth::isInDoubt);
         }
     }
 
