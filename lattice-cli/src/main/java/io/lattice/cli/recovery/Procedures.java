@@ -12,6 +12,7 @@ import io.lattice.proto.recovery.RecoveryAdvice.Step;
 import io.lattice.proto.recovery.TenantData;
 import io.lattice.server.node.SurveyedCluster;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.keyspace.Revision;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -212,7 +213,9 @@ record Procedures(
     }
 
     static String onlyOn(String node, Map<String, TenantData> tenants) {
-        return "any changes that only %s has: %s".formatted(node, Phrases.stored(tenants));
+        return tenants.values().stream().anyMatch(tenant -> tenant.getRevision() > Revision.EMPTY)
+                ? "any changes that only %s has: %s".formatted(node, Phrases.stored(tenants))
+                : "any users and leases that only %s has; it has no keys".formatted(node);
     }
 
     Choice restore(List<SurveyedGroup> restored, SavedCluster point) {
