@@ -89,6 +89,17 @@ groups:
             packet loss.
           runbook_url: docs/troubleshooting.md#latticeleaderchangesoften
 
+      - alert: LatticeNodeDown
+        # The second part leaves out the members of a real etcd, which have the same metric.
+        expr: etcd_network_active_peers == 0 and on (instance) lattice_leader_elected
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} gets no response from the member {{ $labels.Remote }}"
+          description: "That node is down or cut off. One more failure may cost the majority."
+          runbook_url: docs/troubleshooting.md#latticenodedown
+
       - alert: LatticeReplicaLags
         expr: lattice_replication_lag_entries > 10000
         for: 5m

@@ -193,6 +193,7 @@ final class Findings {
                             .map(GroupReport::getName)
                             .collect(Collectors.joining(" and "));
             findings.problem(
+                    node.getRolesCount() == 0 ? "" : "LatticeNodeDown",
                     "Node %s %s.%s"
                             .formatted(
                                     name,

@@ -89,6 +89,11 @@ final class ClusterSurveyTest {
                                 report -> report.addGroupsBuilder().setName("g2"),
                                 report ->
                                         report.getGroupsBuilder(0)
+                                                .addMembersBuilder()
+                                                .setNode("n4")
+                                                .setListener(true),
+                                report ->
+                                        report.getGroupsBuilder(0)
                                                 .getMembersBuilder(1)
                                                 .setLagEntries(10_001),
                                 report ->
