@@ -3,11 +3,15 @@ package io.lattice.it.disks;
 import com.google.protobuf.ByteString;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.NodeClient;
+import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.telemetry.Scrape;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.DoubleSummaryStatistics;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /// The scenarios that need other nodes.
@@ -40,6 +44,11 @@ final class NodeInGroup {
         /// A leader has several entries in flight only if its followers are this far away.
         private static final Duration DISTANCE = Duration.ofMillis(3);
 
+        /// A leader knows that distance after this many heartbeats.
+        private static final int MEASURING_HEARTBEATS = 8;
+
+        private static final String HEARTBEATS = "ratis_log_appender_success_reply_count_heartbeat";
+
         /// The new leader's first entry and the following writes take the places of these entries.
         private static final int STRAY_ENTRIES = 5;
 
@@ -49,7 +58,6 @@ final class NodeInGroup {
         private final LogFiles segments = new LogFiles(victim.node());
         private final boolean ownSegment;
         private int strays;
-        private int attempts;
 
         /// @param ownSegment whether the entries begin a segment, which is then deleted instead of cut
         Conflict(Site site, boolean ownSegment) {
@@ -65,7 +73,6 @@ final class NodeInGroup {
 
         @Override
         void prepare() throws IOException {
-            attempts = 0;
             victim.await("it has entries that reached nobody", this::appendsAlone);
             victim.process().signal("STOP");
             openDoors();
@@ -80,9 +87,12 @@ final class NodeInGroup {
             // Each term begins with an empty segment.
             makeLeader(PEER);
             makeLeader(VICTIM);
-            // A leader knows the distance only after some heartbeats, which these writes cause.
-            if (!writes.put(writer(), 20 * ++attempts)
-                    || (ownSegment && !Writes.ballast(victim.client(), 3))
+            double enough = heartbeats().getMax() + MEASURING_HEARTBEATS;
+            Await.until(
+                    "it knows the distance",
+                    Duration.ofSeconds(10),
+                    () -> heartbeats().getMin() >= enough);
+            if ((ownSegment && !Writes.ballast(victim.client(), 3))
                     || !writes.put(victim.client(), 10)) {
                 return false;
             }
@@ -93,6 +103,18 @@ final class NodeInGroup {
                 appendStray(ownSegment && i == 0 ? SEGMENT_OPENER_BYTES : 0);
             }
             return ownSegment == segments.starts().getLast() > newest;
+        }
+
+        /// Counts the heartbeats to which each of the victim's followers has responded.
+        private DoubleSummaryStatistics heartbeats() {
+            NodeSpec node = victim.node();
+            return Scrape.of("http://%s:%d/metrics".formatted(node.host(), node.metricsPort()))
+                    .samples()
+                    .entrySet()
+                    .stream()
+                    .filter(sample -> sample.getKey().startsWith(HEARTBEATS + "{"))
+                    .mapToDouble(Map.Entry::getValue)
+                    .summaryStatistics();
         }
 
         private void appendStray(int bytes) {
