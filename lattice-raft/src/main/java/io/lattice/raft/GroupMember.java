@@ -389,7 +389,7 @@ public final class GroupMember {
         return view.isOpen() ? view.isClosed() : !opening.wasGiven();
     }
 
-    /// Returns the Raft address of a member or of a node that has asked to join, or null if there
+    /// Returns the Raft address of a member or of a connection to a joining node, or null if there
     /// is no such node.
     @Nullable String addressOf(String raftId) {
         if (!view.isOpen()) {

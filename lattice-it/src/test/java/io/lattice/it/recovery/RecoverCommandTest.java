@@ -295,6 +295,7 @@ class RecoverCommandTest {
         follow(advice(2, NEW_ADDRESS).getChoices(0));
         awaitServed("first");
 
+        String former = "127.0.0.1:" + raftPorts.get(2);
         cluster.takeAllDown();
         IntStream.range(0, 3).forEach(this::move);
         IntStream.range(0, 3).forEach(cluster::startNode);
@@ -307,7 +308,13 @@ class RecoverCommandTest {
         Choice force = advice(0, FORCE, RESTORE).getChoices(0);
         assertThat(force.getLossesList())
                 .noneMatch(loss -> loss.contains("backup") || loss.contains("last writes"));
-        follow(force);
+        int last = force.getStepsCount() - 1;
+        follow(force.toBuilder().removeSteps(last).build());
+        // As a voter at its former address, n3 would cost g2 its majority.
+        grown.await(
+                "g2 turns n3 away until its address is announced",
+                () -> cluster.process(0).sharedLogText().contains("nothing answers at " + former));
+        follow(Choice.newBuilder().addSteps(force.getSteps(last)).build());
         awaitServed("first");
     }
 

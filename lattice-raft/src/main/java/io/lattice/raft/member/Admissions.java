@@ -64,9 +64,9 @@ final class Admissions {
         return JoinReply.newBuilder().setAccepted(false).setReason(reason).build();
     }
 
-    /// Returns the address of a node that has recently asked to join, or null if it has not.
-    @Nullable String addressOf(String raftId) {
-        return requests.addressOf(raftId);
+    /// Returns the address of a connection to a joining node, or null if there is no such node.
+    @Nullable String addressOf(String link) {
+        return requests.addressOf(link);
     }
 
     boolean isAdding(String raftId) {

@@ -45,6 +45,12 @@ final class JoinRequests {
             this.raftId = raftId;
             this.address = address;
         }
+
+        /// Names the probes' connection. The plain identity would name the connection of another
+        /// group, which may know the node at another address.
+        String link() {
+            return raftId + " at " + address.hostPort();
+        }
     }
 
     /// Creates an empty tracker.
@@ -54,15 +60,16 @@ final class JoinRequests {
         this.members = members;
     }
 
-    /// Returns the Raft address of a joining node. Returns null if this identity has not asked
-    /// recently, or if a newer identity of the same node has asked since.
-    @Nullable String addressOf(String raftId) {
-        Newcomer newcomer = newest.get(RaftId.parse(raftId).node());
-        return newcomer != null
-                        && newcomer.raftId.equals(raftId)
-                        && System.nanoTime() - newcomer.askedNanos < FORGOTTEN_NANOS
-                ? newcomer.address.hostPort()
-                : null;
+    /// Returns the Raft address of a connection on which a joining node is probed. Returns null if
+    /// its identity has not asked recently, or if a newer identity of the same node has asked since.
+    @Nullable String addressOf(String link) {
+        for (Newcomer newcomer : newest.values()) {
+            if (newcomer.link().equals(link)
+                    && System.nanoTime() - newcomer.askedNanos < FORGOTTEN_NANOS) {
+                return newcomer.address.hostPort();
+            }
+        }
+        return null;
     }
 
     /// Probes an address and calls one of the two callbacks, immediately or on an event loop.
@@ -90,7 +97,7 @@ final class JoinRequests {
             return;
         }
         members.probe(
-                raftId,
+                newcomer.link(),
                 reply -> {
                     newcomer.probing.set(false);
                     if (reply != null && reply.getProbe().getRaftId().equals(raftId)) {

@@ -131,9 +131,9 @@ public final class Membership {
         leaving.keySet().retainAll(MemberSet.of(view.configuration()).raftIds());
     }
 
-    /// Returns the address of a node that has recently asked to join, or null if it has not.
-    public @Nullable String addressOf(String raftId) {
-        return admissions.addressOf(raftId);
+    /// Returns the address of a connection to a joining node, or null if there is no such node.
+    public @Nullable String addressOf(String link) {
+        return admissions.addressOf(link);
     }
 
     /// Takes one step towards the desired members if this node leads. Missing members are not added
