@@ -36,6 +36,7 @@ final class BackupNowCommand implements Callable<Integer> {
 
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
     private static final Duration START_TIME_MAX = Duration.ofMinutes(3);
+    private static final Duration ARRIVAL_TIME_MAX = Duration.ofSeconds(10);
 
     private final Map<String, String> environment;
 
@@ -76,7 +77,7 @@ final class BackupNowCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         try (EtcdClient cluster = new EtcdClient(connection.address(environment, null))) {
             Map<String, BackupMark> waiting = new TreeMap<>();
-            BackupStatusResponse status = cluster.backupStatus();
+            BackupStatusResponse status = awaitTenants(cluster);
             List<String> names = tenants(status);
             if (takeOver) {
                 confirmTakeOver(status, names);
@@ -114,6 +115,20 @@ final class BackupNowCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
+    }
+
+    /// Returns the status. A restored group serves its tenants only a moment after its node is ready.
+    private BackupStatusResponse awaitTenants(EtcdClient cluster)
+            throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        BackupStatusResponse status = cluster.backupStatus();
+        while (tenant == null
+                && status.getElsewhereCount() > 0
+                && System.nanoTime() - began < ARRIVAL_TIME_MAX.toNanos()) {
+            Thread.sleep(POLL_PAUSE);
+            status = cluster.backupStatus();
+        }
+        return status;
     }
 
     /// Says whom a take-over displaces, which the leaders have recorded as the first sentence of their
