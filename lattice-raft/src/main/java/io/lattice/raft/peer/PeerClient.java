@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.TermRequest;
@@ -28,8 +29,9 @@ import org.slf4j.LoggerFactory;
 /// first use, and reconnects after the stream breaks.
 ///
 /// Thread-safe. Each callback runs once. It receives the response on the channel's event loop, or
-/// null if the stream broke. In that case the request may or may not have reached the peer.
-/// Callbacks must not block.
+/// null if the stream broke. In that case the request may or may not have reached the peer. A
+/// forwarded proposal that has certainly not left this node gets the response `NOT_APPENDED`, so
+/// that it can go to the next leader. Callbacks must not block.
 final class PeerClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
@@ -50,6 +52,12 @@ final class PeerClient implements AutoCloseable {
     /// The maximum number of requests in flight. Further requests fail immediately.
     private static final int PENDING_MAX = 10_000;
 
+    private static final PeerReply NOT_APPENDED =
+            PeerReply.newBuilder()
+                    .setForward(
+                            ForwardReply.newBuilder().setResult(ForwardReply.Result.NOT_APPENDED))
+                    .build();
+
     private final String peer;
     private final Supplier<ManagedChannel> connector;
 
@@ -61,7 +69,7 @@ final class PeerClient implements AutoCloseable {
     private final LongSupplier clock;
     private final Runnable failing;
     private final Runnable streamEnded;
-    private final Map<Long, Consumer<@Nullable PeerReply>> pending = new HashMap<>();
+    private final Map<Long, Caller> pending = new HashMap<>();
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
     private long lastId;
@@ -76,6 +84,13 @@ final class PeerClient implements AutoCloseable {
 
     /// The id of the last large request. A response to it or to a later one ends the allowance.
     private long lastLargeId;
+
+    /// Waits for the response to one request.
+    private record Caller(Consumer<@Nullable PeerReply> callback, boolean forwards) {
+        void fail(boolean mayHaveLeft) {
+            callback.accept(forwards && !mayHaveLeft ? NOT_APPENDED : null);
+        }
+    }
 
     /// Creates a client that is not connected yet.
     ///
@@ -106,6 +121,7 @@ final class PeerClient implements AutoCloseable {
     ///
     /// @param request the request without an id, which this method assigns
     void send(PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback) {
+        Caller caller = new Caller(callback, request.hasForward());
         boolean refused;
         boolean sent = false;
         synchronized (this) {
@@ -114,25 +130,26 @@ final class PeerClient implements AutoCloseable {
                 if (pending.isEmpty()) {
                     lastReplyNanos = clock.getAsLong();
                 }
-                sent = enqueue(request, callback);
+                sent = enqueue(request, caller);
             }
         }
-        if (refused) {
-            callback.accept(null);
-        } else if (!sent) {
-            failPending();
+        if (!sent) {
+            if (!refused) {
+                failPending();
+            }
+            caller.fail(/* mayHaveLeft= */ false);
         }
     }
 
     /// Sends a request on the open stream, opening one if necessary. Returns false if the stream
     /// broke immediately. The caller holds the lock.
-    private boolean enqueue(PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback) {
-        long id = ++lastId;
-        pending.put(id, callback);
+    private boolean enqueue(PeerRequest.Builder request, Caller caller) {
         Stream open = openStream();
         if (open.ended) {
             return false;
         }
+        long id = ++lastId;
+        pending.put(id, caller);
         PeerRequest built = request.setId(id).build();
         int mebibytes = built.getSerializedSize() >> 20;
         if (mebibytes > 0) {
@@ -186,7 +203,7 @@ final class PeerClient implements AutoCloseable {
                 sent =
                         enqueue(
                                 PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()),
-                                _ -> {});
+                                new Caller(_ -> {}, /* forwards= */ false));
             }
         }
         if (silent) {
@@ -246,19 +263,19 @@ final class PeerClient implements AutoCloseable {
     }
 
     private void failPending() {
-        List<Consumer<@Nullable PeerReply>> failed;
+        List<Caller> failed;
         synchronized (this) {
             failed = takePending();
         }
-        failed.forEach(callback -> callback.accept(null));
+        failed.forEach(caller -> caller.fail(/* mayHaveLeft= */ true));
     }
 
-    /// Forgets the stream, and removes and returns the callbacks of its in-flight requests. The
+    /// Forgets the stream, and removes and returns the callers of its in-flight requests. The
     /// caller holds the lock.
-    private List<Consumer<@Nullable PeerReply>> takePending() {
+    private List<Caller> takePending() {
         stream = null;
         transferNanos = 0;
-        List<Consumer<@Nullable PeerReply>> taken = new ArrayList<>(pending.values());
+        List<Caller> taken = new ArrayList<>(pending.values());
         pending.clear();
         return taken;
     }
@@ -287,7 +304,7 @@ final class PeerClient implements AutoCloseable {
         @Override
         public void onNext(PeerReply reply) {
             replied = true;
-            Consumer<@Nullable PeerReply> callback;
+            Caller caller;
             synchronized (PeerClient.this) {
                 if (stream != this) {
                     return;
@@ -297,10 +314,10 @@ final class PeerClient implements AutoCloseable {
                 if (reply.getId() >= lastLargeId) {
                     transferNanos = 0;
                 }
-                callback = pending.remove(reply.getId());
+                caller = pending.remove(reply.getId());
             }
-            if (callback != null) {
-                callback.accept(reply);
+            if (caller != null) {
+                caller.callback().accept(reply);
             }
         }
 
@@ -327,7 +344,7 @@ final class PeerClient implements AutoCloseable {
         }
 
         private void ended(LinkState found) {
-            List<Consumer<@Nullable PeerReply>> failed;
+            List<Caller> failed;
             synchronized (PeerClient.this) {
                 ended = true;
                 if (stream == null || stream == this) {
@@ -341,7 +358,9 @@ final class PeerClient implements AutoCloseable {
             if (replied) {
                 streamEnded.run();
             }
-            failed.forEach(callback -> callback.accept(null));
+            // The channel never retries, so a stream whose connection was refused has had no other.
+            boolean connected = replied || found != LinkState.REFUSED;
+            failed.forEach(caller -> caller.fail(/* mayHaveLeft= */ connected));
         }
     }
 }

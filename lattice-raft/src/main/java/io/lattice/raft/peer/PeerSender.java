@@ -13,7 +13,8 @@ public interface PeerSender {
     ///
     /// @param request the request without an id, which is assigned when it is sent
     /// @param callback runs once, on any thread; receives null if there is no such member or its
-    ///     connection broke, in which case the request may still have reached the peer
+    ///     connection broke, in which case the request may still have reached the peer. A proposal
+    ///     that has certainly not left this node may get `NOT_APPENDED` instead.
     void send(String nodeId, PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback);
 
     /// Asks a node for its identity and the end of its log. The callback behaves as in [#send].

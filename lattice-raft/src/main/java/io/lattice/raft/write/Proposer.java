@@ -428,11 +428,21 @@ public final class Proposer {
         List<PendingProposal> failed;
         lock.lock();
         try {
-            failed = proposals.removeIf(which);
-            forwarder.gaveUp(failed);
+            failed = giveUp(which);
         } finally {
             lock.unlock();
         }
+        fail(failed, failure);
+    }
+
+    /// Unregisters and returns some proposals. The caller holds the lock.
+    private List<PendingProposal> giveUp(Predicate<PendingProposal> which) {
+        List<PendingProposal> removed = proposals.removeIf(which);
+        forwarder.gaveUp(removed);
+        return removed;
+    }
+
+    private void fail(List<PendingProposal> failed, ProposalFailure failure) {
         failed.forEach(own -> completions.execute(() -> own.fail(failure)));
     }
 
@@ -451,16 +461,19 @@ public final class Proposer {
     /// with an unknown outcome.
     public void stop() {
         List<Pending> left;
+        List<PendingProposal> sent;
         lock.lock();
         try {
             stopped = true;
             left = waiting.removeAll();
+            // A refusal that comes later must not put its commands into the emptied queue.
+            sent = giveUp(own -> true);
             submitter.stop();
         } finally {
             lock.unlock();
         }
         left.forEach(pending -> pending.completion().failed(ProposalFailure.STOPPED));
-        failProposals(own -> true, ProposalFailure.LEADER_LOST);
+        fail(sent, ProposalFailure.LEADER_LOST);
         AllVotersAck held = answers;
         if (held != null) {
             held.stop();

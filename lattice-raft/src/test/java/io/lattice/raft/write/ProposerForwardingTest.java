@@ -7,6 +7,7 @@ import io.lattice.proto.command.Proposal;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.raft.peer.FakePeers;
 import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -138,6 +139,31 @@ class ProposerForwardingTest extends ProposerFixture {
         refused.forwarded(ForwardReply.Result.NOT_APPENDED);
 
         assertThat(sink.next().keys()).containsExactly("a");
+    }
+
+    @Test
+    void aRefusalThatComesDuringTheStopLeavesNoCallerWaiting() {
+        standing.follows("n2", 5);
+        propose("sent");
+        FakePeers.Asked asked = peers.next("n2");
+        standing.follows(null, 5);
+        proposer.propose(
+                put("queued", 1),
+                new Proposer.Completion() {
+                    @Override
+                    public void done(Outcome outcome) {
+                        told.add("queued is applied");
+                    }
+
+                    @Override
+                    public void failed(ProposalFailure failure) {
+                        asked.forwarded(ForwardReply.Result.NOT_APPENDED);
+                    }
+                });
+
+        proposer.stop();
+
+        assertThat(told).containsExactly("sent LEADER_LOST");
     }
 
     @Test
