@@ -35,6 +35,20 @@ public final class AccessChanges {
     /// Replaces the administrators. Those that are left out are revoked.
     public AccessStatus close(List<String> administrators, Admitted caller)
             throws InterruptedException {
+        checkClosing(administrators, caller);
+        catalog.requireIdentities(catalog.read());
+        var _ =
+                catalog.store((draft, _) ->
+                        draft.setAccess(
+                                draft.access().toBuilder()
+                                        .clearAdministrators()
+                                        .addAllAdministrators(new TreeSet<>(administrators))
+                                        .build()));
+        Set<String> unconfirmed = new RevocationFence(catalog).enforce(_ -> true);
+        return status(caller).addAllUnconfirmedNodes(unconfirmed).build();
+    }
+
+    private static void checkClosing(List<String> administrators, Admitted caller) {
         if (administrators.isEmpty() || administrators.size() > ADMINISTRATORS_MAX) {
             throw ClusterCatalog.refusal(
                     Status.INVALID_ARGUMENT,
@@ -46,16 +60,10 @@ public final class AccessChanges {
                     Status.FAILED_PRECONDITION,
                     "found a caller without a client certificate, which a closed cluster would lock out; allowed a call over TLS with the certificate of one of the administrators");
         }
-        catalog.requireIdentities(catalog.read());
-        var _ =
-                catalog.store((draft, _) ->
-                        draft.setAccess(
-                                draft.access().toBuilder()
-                                        .clearAdministrators()
-                                        .addAllAdministrators(new TreeSet<>(administrators))
-                                        .build()));
-        Set<String> unconfirmed = new RevocationFence(catalog).enforce(_ -> true);
-        return status(caller).addAllUnconfirmedNodes(unconfirmed).build();
+        if (!caller.client()
+                .isIn(Sets.union(Set.copyOf(administrators), caller.rules().identities()))) {
+            throw AccessEdits.lockOut(caller);
+        }
     }
 
     /// Takes a closing back.
@@ -117,6 +125,7 @@ public final class AccessChanges {
         AccessStatus.Builder status = status(caller).addAllUnconfirmedNodes(unconfirmed);
         if (request.getPlannedAdministratorsCount() > 0
                 && status.getState() == AccessStatus.State.OPEN) {
+            checkClosing(request.getPlannedAdministratorsList(), caller);
             status.setCutOff(
                     ClosingPreview.ofCluster(
                             groups,
