@@ -153,7 +153,9 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                     "LatticeBackupNotRestorable",
                     "Tenant %s cannot be restored until its backup has a base."
                             .formatted(tenant.getName()),
-                    advice);
+                    backup.getState() == TenantBackup.State.NO_BASE
+                            ? "The leader writes one by itself, and `lattice backup now` waits for it."
+                            : advice);
         }
     }
 

@@ -60,6 +60,13 @@ public final class ForceCommand implements Callable<Integer> {
                     .getOut()
                     .printf("lattice: this node is now the only voter of group %s%n", group);
         }
+        if (bump > 0) {
+            spec.commandLine()
+                    .getOut()
+                    .printf(
+                            "lattice: the revisions of the tenants in use are raised by %d. Running the command again raises them again%n",
+                            bump);
+        }
         spec.commandLine()
                 .getOut()
                 .println(

@@ -40,8 +40,12 @@ final class Phrases {
     static String stored(Map<String, TenantData> tenants) {
         return tenants(
                 Maps.transformValues(
-                        Maps.filterValues(tenants, tenant -> tenant.getRevision() > Revision.EMPTY),
+                        Maps.filterValues(tenants, Phrases::isWritten),
                         tenant -> "up to revision " + tenant.getRevision()));
+    }
+
+    static boolean isWritten(TenantData tenant) {
+        return tenant.getRevision() > Revision.EMPTY;
     }
 
     private static String tenants(Map<String, String> extents) {

@@ -12,7 +12,6 @@ import io.lattice.proto.recovery.RecoveryAdvice.Step;
 import io.lattice.proto.recovery.TenantData;
 import io.lattice.server.node.SurveyedCluster;
 import io.lattice.server.time.Moments;
-import io.lattice.statemachine.keyspace.Revision;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -213,7 +212,7 @@ record Procedures(
     }
 
     static String onlyOn(String node, Map<String, TenantData> tenants) {
-        return tenants.values().stream().anyMatch(tenant -> tenant.getRevision() > Revision.EMPTY)
+        return tenants.values().stream().anyMatch(Phrases::isWritten)
                 ? "any changes that only %s has: %s".formatted(node, Phrases.stored(tenants))
                 : "any users and leases that only %s has; it has no keys".formatted(node);
     }

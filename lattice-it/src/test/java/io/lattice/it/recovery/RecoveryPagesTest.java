@@ -283,7 +283,8 @@ class RecoveryPagesTest {
 
         Manual.Section steps = manual.open(FORCE_GROUP);
         onEach(group, steps.next(Host.STOP));
-        assertThat(kept.run(steps.next("lattice force"))).contains("only voter of group " + name);
+        assertThat(kept.run(steps.next("lattice force")))
+                .contains("only voter of group " + name, "raised by 1000000000");
         neighbour.write(neighbourHost.alone());
         onEach(others, steps.next("mv"));
         others.forEach(Host::awaitReady);

@@ -54,7 +54,9 @@ final class DirectoryLocks implements AutoCloseable {
             lock = null;
         }
         if (lock == null) {
-            throw new DirectoryException(directory + " is in use by another process");
+            throw new DirectoryException(
+                    directory
+                            + " is in use by another process; allowed a directory whose node is stopped");
         }
     }
 
