@@ -151,4 +151,13 @@ record BackedUpNode(TestCluster cluster) {
                         found.getState() == TenantBackup.State.OK
                                 && found.getMark().getRevision() == found.getRevision());
     }
+
+    /// Compacts a tenant, and waits until the backup has that too.
+    void compactAndSave(String tenant, long revision) {
+        compact(tenant, revision);
+        await(
+                tenant,
+                "the compaction is saved",
+                found -> found.getMark().getCompactRevision() == revision);
+    }
 }

@@ -74,11 +74,7 @@ class ContinuousBackupTest {
         node.put("acme", "large", "x".repeat(5_000));
         assertThat(node.run("backup", "now").orThrow().out())
                 .contains("tenant acme is backed up to revision 2");
-        node.compact("default", node.put("default", "k", "good"));
-        node.await(
-                "default",
-                "the compaction is saved",
-                found -> found.getMark().getCompactRevision() == 3);
+        node.compactAndSave("default", node.put("default", "k", "good"));
         List<Long> good = node.hash("default");
         Instant second = awaitNextSecond();
         node.put("default", "k", "mistake");

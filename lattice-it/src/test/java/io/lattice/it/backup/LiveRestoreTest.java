@@ -123,12 +123,7 @@ class LiveRestoreTest {
         assertThatThrownBy(() -> node.get("copy", "first"))
                 .hasMessageContaining("serves no clients yet");
         assertThat(node.run("tenant", "promote", "copy").err()).contains("copy is incomplete");
-        long later = node.put("default", "first", "later");
-        node.compact("default", later);
-        node.await(
-                "default",
-                "the compaction is saved",
-                found -> found.getMark().getCompactRevision() == later);
+        node.compactAndSave("default", node.put("default", "first", "later"));
         Command.run(LIMIT, restore).orThrow();
 
         assertThat(node.hash("copy")).isEqualTo(node.hash("default"));

@@ -126,6 +126,23 @@ class PromtoolTest {
     }
 
     @Test
+    void aNodeThatStaysDownIsReportedButNotARestartOrAMemberOfEtcd() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_leader_elected{instance="n1"}', values: 1x10}
+                    - {series: 'etcd_network_active_peers{instance="n1",Remote="down"}', values: 1 0x9}
+                    - {series: 'etcd_network_active_peers{instance="n1",Remote="restarted"}', values: 1x5 0x2 1x1}
+                    - {series: 'etcd_network_active_peers{instance="etcd",Remote="foreign"}', values: 0x10}
+                  promql_expr_test:
+                    - expr: count by (Remote) (ALERTS{alertname="LatticeNodeDown",alertstate="firing"})
+                      eval_time: 8m
+                      exp_samples: [{labels: '{Remote="down"}', value: 1}]
+                """);
+    }
+
+    @Test
     void aGapIsReportedForAnHour() throws IOException {
         assertRules(
                 """
