@@ -391,12 +391,12 @@ public final class GroupMember {
 
     /// Returns the Raft address of a member or of a connection to a joining node, or null if there
     /// is no such node.
-    @Nullable String addressOf(String raftId) {
+    @Nullable String addressOf(String link) {
         if (!view.isOpen()) {
             return null;
         }
-        String address = view.addressOf(raftId);
-        return address == null ? membership.addressOf(raftId) : address;
+        String address = view.addressOf(link);
+        return address == null ? membership.addressOf(link) : address;
     }
 
     /// Checks for timeouts and runs the periodic checks. Returns whether any request is still
