@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Three nodes in this JVM, over real connections and directories.
 @Timeout(180)
@@ -140,6 +142,24 @@ class RaftGroupTest {
         await().atMost(LIMIT).until(() -> nodes.awaitLeader() != old);
         assertThat(old.member().wasRelieved()).isTrue();
         nodes.assertNothingFatal();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    @Tag(KEEPS_LEADER)
+    void aLeaderDoesNotHandOverToAFollowerThatHasJustStopped(int stopped) throws Exception {
+        TestNode old = nodes.awaitLeader();
+        List<TestNode> followers = nodes.all().stream().filter(node -> node != old).toList();
+        String gone = followers.get(stopped).handle().view().raftId();
+        nodes.all().forEach(node -> node.monitorHealth(false));
+        old.put("a", "1");
+        awaitSameContent();
+
+        nodes.stop(followers.get(stopped));
+        await().atMost(LIMIT).until(() -> !old.handle().health().reaches(gone));
+        var _ = old.member().handOver();
+
+        await().atMost(LIMIT).until(followers.get(1 - stopped)::leads);
     }
 
     /// False if the write's fate is unknown.

@@ -203,7 +203,10 @@ public final class GroupHealth {
 
     /// Returns how much speaks against another voter as the leader. 0 is nothing.
     public int handicap(String raftId) {
-        return other(raftId).map(GroupPicture.Member::handicap).orElse(0);
+        // A transfer to a member that has just stopped would hold the writes until it times out.
+        return reaches(raftId)
+                ? other(raftId).map(GroupPicture.Member::handicap).orElse(0)
+                : Short.MAX_VALUE;
     }
 
     /// Returns whether another voter reports that its disk has stalled.
