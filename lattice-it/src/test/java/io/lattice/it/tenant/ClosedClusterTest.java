@@ -60,7 +60,8 @@ class ClosedClusterTest {
         assertThat(operator.lattice("status").orThrow().out())
                 .contains("Warning: The cluster is open");
         assertThat(operator.lattice("cluster close --admin=client").err())
-                .contains("the caller's own certificate")
+                .contains(
+                        "administrators [\"client\"], which leave out the caller's own certificate")
                 .doesNotContain("warning");
         assertThat(stranger.get(1)).isEmpty();
         assertThat(operator.lattice("cluster close --admin=operator,client").orThrow().err())

@@ -62,7 +62,12 @@ public final class AccessChanges {
         }
         if (!caller.client()
                 .isIn(Sets.union(Set.copyOf(administrators), caller.rules().identities()))) {
-            throw AccessEdits.lockOut(caller);
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found the administrators %s, which leave out the caller's own certificate, with the identities %s; allowed a list with one of those identities"
+                            .formatted(
+                                    administrators.stream().map(ClusterCatalog::quote).toList(),
+                                    new TreeSet<>(caller.client().identities())));
         }
     }
 

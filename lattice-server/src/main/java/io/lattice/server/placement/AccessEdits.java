@@ -2,7 +2,6 @@ package io.lattice.server.placement;
 
 import com.google.common.collect.Maps;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
 import io.lattice.cp.manifest.AccessRules;
@@ -40,16 +39,11 @@ public record AccessEdits(Supplier<Tenants> tenants, NodeIdentities nodes, Strin
                     "found a certificate that is no longer an administrator's; allowed an administrator");
         }
         if (!administers(caller, edited)) {
-            throw lockOut(caller);
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "found a change that would take an administrator's rights from the caller's own certificate, with the identities %s; allowed once `lattice cluster close --admin` has named one of them"
+                            .formatted(new TreeSet<>(caller.client().identities())));
         }
-    }
-
-    /// Returns the refusal of a change that would cost the caller its own rights.
-    static StatusRuntimeException lockOut(Admitted caller) {
-        return ClusterCatalog.refusal(
-                Status.FAILED_PRECONDITION,
-                "found a change that would take an administrator's rights from the caller's own certificate, with the identities %s; allowed a change after which one of those is an administrator. `lattice cluster close --admin` names the administrators"
-                        .formatted(new TreeSet<>(caller.client().identities())));
     }
 
     private void requireNoNode(DocumentDraft earlier, DocumentDraft edited) {
