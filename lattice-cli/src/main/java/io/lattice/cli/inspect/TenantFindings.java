@@ -12,11 +12,13 @@ import io.lattice.proto.inspect.TenantReport;
 import io.lattice.server.recovery.StandbyAge;
 import io.lattice.server.time.Durations;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Judges the tenants of a cluster: their alarms, quotas, data and backups.
 record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
@@ -28,6 +30,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
     void checkProtection(List<NodeReport> reports) {
         view.getTenantsList().forEach(this::checkBackup);
         checkBackupTargets(reports);
+        compareBackupTargets(reports);
         checkImports(reports);
         view.getTenantsList().forEach(this::checkAdoption);
         checkTenantData(reports);
@@ -151,7 +154,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                 || backup.getState() == TenantBackup.State.WAITING_FOR_UPGRADE) {
             findings.warning(
                     "LatticeBackupNotRestorable",
-                    "Tenant %s cannot be restored until its backup has a base."
+                    "The newest revisions of tenant %s cannot be restored until its backup has a new base."
                             .formatted(tenant.getName()),
                     backup.getState() == TenantBackup.State.NO_BASE
                             ? "The leader writes one by itself, and `lattice backup now` waits for it."
@@ -179,6 +182,26 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                                 .anyMatch(group -> group.getLeader().equals(report.getNode()));
                 findings.add(leads, "LatticeBackupNotConfigured", text, advice);
             }
+        }
+    }
+
+    /// Each leader writes to its own location, so a restore from one of them would lack what the others have.
+    private void compareBackupTargets(List<NodeReport> reports) {
+        Map<String, Set<String>> nodes = new TreeMap<>();
+        for (NodeReport report : reports) {
+            if (!report.getBackupTo().isEmpty()) {
+                nodes.computeIfAbsent(report.getBackupTo(), _ -> new TreeSet<>())
+                        .add(report.getNode());
+            }
+        }
+        if (nodes.size() > 1) {
+            List<String> targets = new ArrayList<>();
+            nodes.forEach(
+                    (target, names) -> targets.add(target + " on " + String.join(", ", names)));
+            findings.problem(
+                    "The nodes back up to different locations: %s."
+                            .formatted(String.join("; ", targets)),
+                    "Give all nodes the same backup.to, which the variable LATTICE_BACKUP_TO overrides. Then run `lattice backup now`.");
         }
     }
 

@@ -86,7 +86,7 @@ class GroupsStatusTest {
     }
 
     @Test
-    void aGroupWhoseNodeHasNoBackupIsLoud() throws IOException {
+    void aGroupWhoseNodeHasNoBackupOrAnotherOneIsLoud() throws IOException {
         String backup = "[backup]\nto = \"%s\"\n".formatted(CLUSTERS.directory("backup"));
         start("unsaved", backup);
         lattice("backup now").orThrow();
@@ -99,5 +99,15 @@ class GroupsStatusTest {
 
         await("status", 1, "PROBLEM: Node n2 has no backup.to");
         await("backup status", 1, "tenant acme: a member of its group has no backup.to");
+
+        grown.cluster().takeDown(1);
+        Path other = CLUSTERS.directory("other-backup");
+        Files.writeString(
+                config, Files.readString(config) + "\n[backup]\nto = \"%s\"\n".formatted(other));
+        grown.cluster().startNode(1);
+
+        await("status", 1, other + " on n2");
+        grown.put(0, "acme", "k", "later");
+        await("backup status", 0, "were saved to " + other);
     }
 }

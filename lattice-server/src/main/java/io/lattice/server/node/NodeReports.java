@@ -46,6 +46,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -136,7 +137,8 @@ final class NodeReports implements ViewExchange.Source {
             report.addAllCatalogRivals(own.source().rivalNodes());
         }
         if (viewer.isAdministrator()) {
-            report.setOpenToUnlisted(isOpenToUnlisted());
+            report.setOpenToUnlisted(isOpenToUnlisted())
+                    .setBackupTo(Objects.toString(config.backup().to(), ""));
             for (NameRecord removed : access.formerNames().gone(NameRecord.Kind.GROUP)) {
                 removed.getHoldersList()
                         .forEach(node -> report.putRemovedGroups(node, removed.getName()));
@@ -350,6 +352,13 @@ final class NodeReports implements ViewExchange.Source {
                 || backup == TenantBackup.State.ARRIVING;
     }
 
+    /// A new group takes a moment to raise its feature level, and has nothing to back up meanwhile.
+    private static TenantBackup.State shownState(TenantBackup.State state, HostedTenant hosted) {
+        return state == TenantBackup.State.WAITING_FOR_UPGRADE && hosted.state().isUnused()
+                ? TenantBackup.State.EMPTY
+                : state;
+    }
+
     private TenantReport tenant(HostedTenant hosted) {
         Tenant tenant = hosted.tenant();
         int keyspace = tenant.keyspace();
@@ -389,7 +398,7 @@ final class NodeReports implements ViewExchange.Source {
         switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
             case BackupState.On on ->
                     report.getBackupBuilder()
-                            .setState(on.backup().getState())
+                            .setState(shownState(on.backup().getState(), hosted))
                             .setSavedRevision(
                                     on.backup().getRestorable()
                                             ? on.backup().getMark().getRevision()

@@ -5,6 +5,7 @@ import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.ClusterCommand;
 import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.Table;
+import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.admin.BackupStatusResponse;
 import io.lattice.proto.admin.TenantBackup;
 import io.lattice.proto.store.BackupMark;
@@ -57,8 +58,24 @@ final class BackupStatusCommand extends ClusterCommand {
                                 tenant.getTenant(), Moments.format(tenant.getChangedSecond()));
             }
         }
+        if (!status.getTarget().isEmpty()) {
+            warnOfOtherLocations(status);
+        }
         problems.forEach(problem -> err().println("lattice: " + problem));
         return problems.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    /// The first line names this node's location, but each group's leader writes to its own.
+    private void warnOfOtherLocations(BackupStatusResponse status) {
+        status.getTenantsList().stream()
+                .filter(tenant -> tenant.getState() == TenantBackup.State.OK)
+                .map(tenant -> tenant.getMark().getLocation())
+                .filter(location -> !location.isEmpty() && !location.equals(status.getTarget()))
+                .distinct()
+                .forEach(location ->
+                        err().printf(
+                                        "lattice: warning: the newest changes of some tenants were saved to %s, which is not this node's backup.to. `lattice status` compares the nodes%n",
+                                        VisibleText.line(location)));
     }
 
     private static void printTable(BackupStatusResponse status, PrintWriter out) {
