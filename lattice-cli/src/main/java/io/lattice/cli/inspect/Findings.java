@@ -355,12 +355,8 @@ final class Findings {
     }
 
     private void checkHeldLevels(List<NodeReport> reports) {
-        Map<Integer, Set<String>> holders = new TreeMap<>();
-        reports.stream()
-                .filter(NodeReport::hasHeldLevel)
-                .forEach(report ->
-                        holders.computeIfAbsent(report.getHeldLevel(), _ -> new TreeSet<>())
-                                .add(report.getNode()));
+        Map<Integer, Set<String>> holders =
+                Nodes.namesBy(reports, NodeReport::hasHeldLevel, NodeReport::getHeldLevel);
         holders.forEach((level, nodes) -> {
             String held =
                     "The feature level is held at %d by %s"

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -241,6 +243,19 @@ public final class Nodes implements AutoCloseable {
     /// Returns the responses of the endpoints that have responded.
     static <T> List<T> values(Collection<Answer<T>> answers) {
         return answers.stream().map(Answer::value).filter(Objects::nonNull).toList();
+    }
+
+    /// Groups the names of the nodes whose reports are `wanted` by a reported value. Values and names are sorted.
+    static <V extends Comparable<V>> Map<V, Set<String>> namesBy(
+            List<NodeReport> reports, Predicate<NodeReport> wanted, Function<NodeReport, V> value) {
+        Map<V, Set<String>> names = new TreeMap<>();
+        for (NodeReport report : reports) {
+            if (wanted.test(report)) {
+                names.computeIfAbsent(value.apply(report), _ -> new TreeSet<>())
+                        .add(report.getNode());
+            }
+        }
+        return names;
     }
 
     /// Throws the refusal of a call that no endpoint has served, unless they only seem to be down.

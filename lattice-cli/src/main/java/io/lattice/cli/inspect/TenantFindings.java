@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /// Judges the tenants of a cluster: their alarms, quotas, data and backups.
 record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
@@ -187,13 +186,11 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
 
     /// Each leader writes to its own location, so a restore from one of them would lack what the others have.
     private void compareBackupTargets(List<NodeReport> reports) {
-        Map<String, Set<String>> nodes = new TreeMap<>();
-        for (NodeReport report : reports) {
-            if (!report.getBackupTo().isEmpty()) {
-                nodes.computeIfAbsent(report.getBackupTo(), _ -> new TreeSet<>())
-                        .add(report.getNode());
-            }
-        }
+        Map<String, Set<String>> nodes =
+                Nodes.namesBy(
+                        reports,
+                        report -> !report.getBackupTo().isEmpty(),
+                        NodeReport::getBackupTo);
         if (nodes.size() > 1) {
             List<String> targets = new ArrayList<>();
             nodes.forEach(
