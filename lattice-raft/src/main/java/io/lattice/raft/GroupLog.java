@@ -6,6 +6,7 @@ import io.lattice.raft.leader.VoterNode;
 import io.lattice.raft.log.DelayedSync;
 import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.log.LogRepair;
+import io.lattice.raft.log.OpenedLog;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.log.SyncedFolder;
 import io.lattice.raft.log.TermFile;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupLog {
     private final RaftFolders folders;
     private final LogExtent found;
+    private final OpenedLog opened;
     private final boolean present;
     private final KnownIndex known;
     private final DelayedSync syncs;
@@ -69,6 +71,8 @@ final class GroupLog {
         configuration.verify();
         configuration.takeReceived(store);
         this.found = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store));
+        LogRepair.closeOpenSegment(folders.log(), found);
+        this.opened = new OpenedLog(folders.log(), found);
         this.present = folders.hasLog();
         this.known = new KnownIndex(folders.log());
         UnsyncedMark mark = UnsyncedMark.open(folders.log(), settings.boot());
@@ -91,6 +95,11 @@ final class GroupLog {
     /// Returns the range of entries that the log held when this process opened it.
     LogExtent found() {
         return found;
+    }
+
+    /// Returns the checks of what Ratis reads when it opens the log.
+    OpenedLog opened() {
+        return opened;
     }
 
     /// Returns whether a log existed, even an empty one.

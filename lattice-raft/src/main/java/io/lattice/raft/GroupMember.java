@@ -357,8 +357,10 @@ public final class GroupMember {
     private void openDivision() throws IOException, InterruptedException {
         // Ratis closes the state machine if it cannot open the files, and the caller reports that.
         stateMachine.expectClose();
+        stateMachine.checkStorageBy(log.opened()::requireBallot);
         opening.enter(log.wasPresent());
         opened = true;
+        log.opened().requireEntries(calls.division().getRaftLog());
         if (!log.wasPresent()) {
             log.folders().sync();
         }

@@ -57,7 +57,6 @@ public final class LogRepair {
         /// Renames the file to the name of a closed segment that ends at `end`.
         Segment closedAt(long end) throws IOException {
             Path closed = path.resolveSibling("log_%d-%d".formatted(first, end));
-            LOG.warn("{}: renaming it to {}, as it was", path, closed.getFileName());
             Files.move(path, closed);
             return new Segment(closed, first, end, false);
         }
@@ -87,13 +86,29 @@ public final class LogRepair {
         if (!segments.isEmpty() && segments.getLast().open() && extent.last() > known) {
             rewrite(segments.getLast().path());
         }
-        try (Stream<Path> files = Files.list(current)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
+        for (Path file : FileTrees.list(current)) {
+            if (Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
                 FileTrees.sync(file);
             }
         }
         FileTrees.sync(current);
         return extent;
+    }
+
+    /// Closes the open segment of a repaired log, so that Ratis begins a new one. Ratis would delete
+    /// an open segment whose size it fails to read, because it takes that failure for an empty file.
+    ///
+    /// @param extent the result of [#run]
+    public static void closeOpenSegment(Path current, LogExtent extent) throws IOException {
+        if (extent.isEmpty()) {
+            return;
+        }
+        for (Segment segment : segments(current)) {
+            if (segment.open() && segment.first() <= extent.last()) {
+                var _ = segment.closedAt(extent.last());
+                FileTrees.sync(current);
+            }
+        }
     }
 
     /// Replaces a segment by a synced copy.
@@ -133,11 +148,11 @@ public final class LogRepair {
             long count =
                     cutTornTail(segment.path(), segment.first(), newest ? known : Long.MAX_VALUE);
             long last = segment.first() + count - 1;
-            if (count > 0) {
-                mended.add(
-                        newest
-                                ? new Segment(segment.path(), segment.first(), last, true)
-                                : segment.closedAt(last));
+            if (count > 0 && newest) {
+                mended.add(new Segment(segment.path(), segment.first(), last, true));
+            } else if (count > 0) {
+                LOG.warn("{}: closing it again at entry {}", segment.path(), last);
+                mended.add(segment.closedAt(last));
             } else if (!newest) {
                 Files.delete(segment.path());
             }

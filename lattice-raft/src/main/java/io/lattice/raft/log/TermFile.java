@@ -34,17 +34,28 @@ public final class TermFile {
     }
 
     private long read() throws IOException {
+        return readBallot().term();
+    }
+
+    /// A term, and the Raft identity for which this member has voted in it, or an empty string.
+    public record Ballot(long term, String vote) {}
+
+    /// Returns the content of the file.
+    ///
+    /// @throws IOException if the file is damaged or cannot be read
+    public Ballot readBallot() throws IOException {
         Properties stored = PropertiesFiles.read(file);
         if (stored == null) {
             // Ratis' term is 0 then, too.
-            return 0;
+            return new Ballot(0, "");
         }
         Long term = Longs.tryParse(stored.getProperty("term", ""));
-        if (term == null || !stored.containsKey("votedFor")) {
+        String vote = stored.getProperty("votedFor");
+        if (term == null || vote == null) {
             throw DamagedFile.refusal(
                     file, "it lacks the term or the vote, so this member could vote twice");
         }
-        return term;
+        return new Ballot(term, vote);
     }
 
     /// Checks the file, and adds its checksum if it has none. Call this before Ratis opens the group.

@@ -1,6 +1,9 @@
 package io.lattice.raft.ratis;
 
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -151,7 +154,26 @@ public final class RatisProperties {
         @Override
         public List<File> getFiles(String name, List<File> defaultValue) {
             String folder = getRaw(name);
-            return folder == null ? defaultValue : List.of(new File(folder));
+            return folder == null ? defaultValue : List.of(new LogDirectory(folder));
+        }
+    }
+
+    /// The directory of the logs, whose listing reports a failure. Ratis would take a failed listing
+    /// for an empty directory, and format the group's folder, which deletes its log.
+    private static final class LogDirectory extends File {
+        private static final long serialVersionUID = 1L;
+
+        LogDirectory(String path) {
+            super(path);
+        }
+
+        @Override
+        public File[] listFiles() {
+            try {
+                return FileTrees.list(toPath()).stream().map(Path::toFile).toArray(File[]::new);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import io.lattice.statemachine.raft.LogExtent;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -104,6 +105,18 @@ class LogRepairTest {
 
         assertThat(Files.readAllBytes(segment)).isEqualTo(before);
         assertThat(readByRatis()).isEqualTo(entries);
+    }
+
+    @Test
+    void noEntryIsLeftInAnOpenSegmentThatRatisCouldTakeForEmpty() throws IOException {
+        byte[] before = write(List.of(entry(0, 40), entry(1, 300)));
+        LogExtent extent = LogRepair.run(folder, -1);
+
+        LogRepair.closeOpenSegment(folder, extent);
+
+        assertThat(FileTrees.list(folder)).containsExactly(folder.resolve("log_0-1"));
+        assertThat(folder.resolve("log_0-1")).hasBinaryContent(before);
+        assertThat(LogRepair.run(folder, -1)).isEqualTo(extent);
     }
 
     @Test

@@ -43,6 +43,7 @@ import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.function.CheckedConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,6 +85,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// The keyspaces (per-tenant state) of the previous store, for use while no store is open.
     private volatile Keyspaces lastKeyspaces = Keyspaces.NONE;
 
+    private volatile CheckedConsumer<RaftStorage, IOException> storageCheck = _ -> {};
     private volatile boolean closing;
     private volatile boolean installing;
 
@@ -219,6 +221,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
         tokens.tell(listener);
     }
 
+    /// Sets a check of Ratis' storage, which runs in [#initialize] before any file is changed.
+    public void checkStorageBy(CheckedConsumer<RaftStorage, IOException> check) {
+        storageCheck = check;
+    }
+
     private ResponseHeader header(long revision) {
         return headers.at(revision);
     }
@@ -242,6 +249,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     }
 
     private void open(RaftStorage raftStorage) throws IOException {
+        storageCheck.accept(raftStorage);
         storage.discardUnfinished();
         getLifeCycle().startAndTransition(this::openStore, IOException.class);
         requireNoGap();
