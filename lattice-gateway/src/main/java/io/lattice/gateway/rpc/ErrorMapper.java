@@ -12,8 +12,10 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.query.ReadStoppedException;
 import io.lattice.statemachine.query.ResponseTooLargeException;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
@@ -103,6 +105,8 @@ public final class ErrorMapper {
                                             + " took too long")
                             .withCause(t);
             case DamagedFileException e -> DAMAGED.withCause(e);
+            case UncheckedIOException e when e.getCause() instanceof NoRoomException full ->
+                    Status.RESOURCE_EXHAUSTED.withDescription("lattice: " + full.getMessage());
             case RejectedExecutionException e ->
                     status(ProposalFailure.TOO_MANY_REQUESTS).withCause(e);
             case CancellationException e -> status(ProposalFailure.STOPPED).withCause(e);

@@ -17,6 +17,7 @@ import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
+import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.storage.RecordCache;
 import io.lattice.statemachine.storage.RocksStore;
@@ -415,6 +416,14 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
+    /// Throws unless the disk has room for [#reclaim].
+    public void requireRoomToReclaim(int keyspace) throws NoRoomException {
+        try (ReadView _ = view()) {
+            store.requireRoomToReclaim(
+                    KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
+        }
+    }
+
     /// Reclaims the disk space of data that was deleted from a keyspace. This may take a long time.
     /// Closing the store aborts it.
     public void reclaim(int keyspace) {
@@ -431,8 +440,11 @@ public final class StateStore implements AutoCloseable {
         closed = true;
         compactor.close();
         counts.close();
-        store.flush();
-        published.close();
-        store.close();
+        try {
+            store.flush();
+        } finally {
+            published.close();
+            store.close();
+        }
     }
 }

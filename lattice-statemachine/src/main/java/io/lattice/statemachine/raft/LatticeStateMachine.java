@@ -154,10 +154,13 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     /// Frees the disk space of the deleted and compacted data of a keyspace (one tenant's key-value
     /// store), including the space held by checkpoints. May take a long time.
+    ///
+    /// @throws io.lattice.statemachine.storage.NoRoomException if the disk is too full to begin
     public void reclaim(int keyspace) throws IOException {
         StateStore current = store();
         try (Activity.Run run = Activity.DEFRAGMENTATION.begin()) {
             current.flush();
+            current.requireRoomToReclaim(keyspace);
             current.reclaim(keyspace);
             checkpointer.renew(current);
             run.succeed();

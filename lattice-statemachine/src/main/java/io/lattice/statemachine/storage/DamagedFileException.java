@@ -3,13 +3,15 @@ package io.lattice.statemachine.storage;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Signals that a file of a RocksDB database has failed its checksum or is missing. That proves
-/// which copy is damaged, whereas a [DamagedStoreException] may also come from a defect that all
-/// replicas share. The message names the file and the repair.
+/// Signals that a file of a RocksDB database has failed its checksum, is missing, or has a part that
+/// the disk repeatedly fails to read. That proves which copy is damaged, whereas a
+/// [DamagedStoreException] may also come from a defect that all replicas share. The message names the
+/// file, and what an operator does if the member cannot repair itself.
 public final class DamagedFileException extends StorageException {
     private static final long serialVersionUID = 1L;
 
     private final transient Path file;
+    private final String finding;
 
     /// Creates the exception.
     ///
@@ -20,6 +22,12 @@ public final class DamagedFileException extends StorageException {
                         .formatted(file, finding),
                 cause);
         this.file = file;
+        this.finding = finding;
+    }
+
+    /// Returns what is wrong with the file.
+    public String finding() {
+        return finding;
     }
 
     /// Returns the damaged file, or the database's directory if RocksDB does not name a file.

@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Verifies RocksDB's MANIFEST file, which lists the tables, and the file CURRENT, which names it.
 /// Any thread may do so, even while the database is open.
@@ -23,6 +25,7 @@ import java.util.zip.CRC32C;
 public final class ManifestFile {
     static final String CURRENT = "CURRENT";
 
+    private static final Logger LOG = LoggerFactory.getLogger(ManifestFile.class);
     private static final Pattern NAME = Pattern.compile("MANIFEST-\\d+\n");
     private static final int NAME_BYTES_MAX = 64;
     private static final int BLOCK_BYTES = 32 << 10;
@@ -38,15 +41,14 @@ public final class ManifestFile {
     /// may be in flight or may have been interrupted.
     ///
     /// @return the size of the MANIFEST in bytes
-    /// @throws DamagedFileException if either file is damaged or missing
-    /// @throws StorageException if either file cannot be read
+    /// @throws DamagedFileException if either file is damaged or missing, or fails to be read twice
+    /// @throws StorageException if either file cannot be opened
     public static long verify(Path directory) {
         try {
             while (true) {
                 Path manifest = named(directory);
-                // Unlike a channel, this stream does not fail when its thread is interrupted.
-                try (InputStream in = new FileInputStream(manifest.toFile())) {
-                    return verifyBlocks(manifest, in);
+                try {
+                    return read(manifest, in -> verifyBlocks(manifest, in));
                 } catch (FileNotFoundException e) {
                     if (!Files.notExists(manifest)) {
                         throw e;
@@ -60,24 +62,56 @@ public final class ManifestFile {
                     }
                 }
             }
-        } catch (IOException e) {
+        } catch (FileNotFoundException e) {
             throw new StorageException(
                     "cannot read CURRENT or the MANIFEST in " + directory + ": " + e.getMessage(),
                     e);
         }
     }
 
-    private static Path named(Path directory) throws IOException {
+    private static Path named(Path directory) throws FileNotFoundException {
         Path current = directory.resolve(CURRENT);
         if (Files.notExists(current)) {
             throw new DamagedFileException(current, "it is missing", null);
         }
-        try (InputStream in = new FileInputStream(current.toFile())) {
-            String content = new String(in.readNBytes(NAME_BYTES_MAX), StandardCharsets.US_ASCII);
-            if (!NAME.matcher(content).matches()) {
-                throw new DamagedFileException(current, "it does not name a MANIFEST file", null);
+        String content =
+                new String(
+                        read(current, in -> in.readNBytes(NAME_BYTES_MAX)),
+                        StandardCharsets.US_ASCII);
+        if (!NAME.matcher(content).matches()) {
+            throw new DamagedFileException(current, "it does not name a MANIFEST file", null);
+        }
+        return directory.resolve(content.strip());
+    }
+
+    @FunctionalInterface
+    private interface Reading<T> {
+        T from(InputStream in) throws IOException;
+    }
+
+    /// Reads a file, and tries once more after an I/O error.
+    ///
+    /// @throws FileNotFoundException if the file cannot be opened, for whatever reason
+    private static <T> T read(Path file, Reading<T> reading) throws FileNotFoundException {
+        try {
+            try {
+                return readOnce(file, reading);
+            } catch (IOException first) {
+                T content = readOnce(file, reading);
+                LOG.warn("{} was read only at the second attempt: {}", file, first.getMessage());
+                return content;
             }
-            return directory.resolve(content.strip());
+        } catch (FileNotFoundException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new DamagedFileException(file, "it cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    private static <T> T readOnce(Path file, Reading<T> reading) throws IOException {
+        // Unlike a channel, this stream does not fail when its thread is interrupted.
+        try (InputStream in = new FileInputStream(file.toFile())) {
+            return reading.from(in);
         }
     }
 

@@ -1,11 +1,16 @@
 package io.lattice.statemachine.storage;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Translates the failures of one RocksDB database, and reports those that concern the whole store.
 /// The store's owner thus learns of them whichever thread meets them, and whatever that thread
@@ -13,7 +18,11 @@ import org.rocksdb.Status;
 final class RocksFailures {
     private static final Pattern FILE = Pattern.compile("\\d+\\.sst|MANIFEST-\\d+");
 
+    private static final Pattern FAILED_READ = Pattern.compile("While (pread|read)");
+    private static final Logger LOG = LoggerFactory.getLogger(RocksFailures.class);
+
     private final Path directory;
+    private final Set<Path> damagedTables = ConcurrentHashMap.newKeySet();
     private volatile Consumer<StorageException> owner = _ -> {};
 
     RocksFailures(Path directory) {
@@ -26,15 +35,15 @@ final class RocksFailures {
 
     /// Returns the exception for a failed read, after reporting it.
     StorageException ofRead(RocksDBException cause) {
-        StorageException failure = translateRead(directory, cause);
+        StorageException failure = translateRead(cause);
         owner.accept(failure);
         return failure;
     }
 
-    /// Returns the exception for another operation, and reports it if it shows damage. After a
+    /// Returns the exception for another operation, and reports it if a read has caused it. After a
     /// background compaction has met damage, RocksDB fails each write with that error.
     StorageException of(String action, RocksDBException cause) {
-        if (isCorruption(cause)) {
+        if (isCorruption(cause) || isFailedRead(cause)) {
             return ofRead(cause);
         }
         return new StorageException(
@@ -42,17 +51,43 @@ final class RocksFailures {
                 cause);
     }
 
-    /// Returns the exception for a failed read in a directory, without reporting it.
-    static StorageException translateRead(Path directory, RocksDBException cause) {
+    /// Returns the exception for a failed read, without reporting it.
+    StorageException translateRead(RocksDBException cause) {
         String message = String.valueOf(cause.getMessage());
         Matcher name = FILE.matcher(message.replace(directory.toString(), ""));
-        boolean named = name.find();
-        if (isCorruption(cause) || (named && message.contains("No such file"))) {
-            return new DamagedFileException(
-                    named ? directory.resolve(name.group()) : directory, message, cause);
+        Path file = name.find() ? directory.resolve(name.group()) : directory;
+        if (isCorruption(cause)
+                || (!file.equals(directory) && message.contains("No such file"))
+                || (TableFile.isTable(file) && failsAgain(file))) {
+            return new DamagedFileException(file, message, cause);
         }
         return new StorageException(
                 "cannot read the store in " + directory + ": " + message, cause);
+    }
+
+    /// Reads a whole table to learn whether an error lasts. Disks mostly report their damage as an I/O
+    /// error, and so do file systems that have checksums.
+    private boolean failsAgain(Path table) {
+        if (damagedTables.contains(table)) {
+            return true;
+        }
+        try {
+            TableFile.verify(table);
+        } catch (DamagedFileException e) {
+            // A compaction may have replaced the table since the read.
+            if (!Files.notExists(table)) {
+                damagedTables.add(table);
+            }
+        } catch (StorageException e) {
+            LOG.debug("{} cannot be opened, which proves no damage", table, e);
+        }
+        return damagedTables.contains(table);
+    }
+
+    /// Returns whether the system has failed to read an open file. RocksDB says so only in its message.
+    static boolean isFailedRead(RocksDBException failure) {
+        return hasCode(failure, Status.Code.IOError)
+                && FAILED_READ.matcher(String.valueOf(failure.getMessage())).find();
     }
 
     static boolean isCorruption(RocksDBException failure) {

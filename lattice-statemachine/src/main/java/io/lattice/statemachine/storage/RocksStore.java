@@ -23,6 +23,7 @@ import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
@@ -131,8 +132,10 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     }
 
     private static StorageException openingFailed(Path directory, Exception cause) {
-        if (cause instanceof RocksDBException failure && RocksFailures.isCorruption(failure)) {
-            return RocksFailures.translateRead(directory, failure);
+        if (cause instanceof RocksDBException failure
+                && new RocksFailures(directory).translateRead(failure)
+                        instanceof DamagedFileException damage) {
+            return damage;
         }
         String found = String.valueOf(cause.getMessage());
         // A lock file that cannot even be opened is the disk's failure.
@@ -343,15 +346,16 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     /// Returns the tables that hold the store's data now, or none if the store is closed. A
     /// compaction may delete any of them at any time.
     public List<Path> tables() {
+        return liveTables().stream()
+                .map(table -> directory.resolve(Path.of(table.fileName()).getFileName()))
+                .sorted()
+                .toList();
+    }
+
+    List<LiveFileMetaData> liveTables() {
         lifecycle.readLock().lock();
         try {
-            return closed
-                    ? List.of()
-                    : database.getLiveFilesMetaData().stream()
-                            .map(table ->
-                                    directory.resolve(Path.of(table.fileName()).getFileName()))
-                            .sorted()
-                            .toList();
+            return closed ? List.of() : database.getLiveFilesMetaData();
         } finally {
             lifecycle.readLock().unlock();
         }
@@ -423,6 +427,13 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         } finally {
             lifecycle.readLock().unlock();
         }
+    }
+
+    /// Throws unless the disk has room for [#reclaim]. A compaction that fills the disk makes RocksDB
+    /// fail all further writes. The caller must keep the store open.
+    public void requireRoomToReclaim(byte[] lower, byte[] upper) throws NoRoomException {
+        long bytes = ReclaimEstimate.bytes(this, lower, upper, NoRoomException.room(directory));
+        NoRoomException.require(directory, bytes, "the defragmentation");
     }
 
     /// Frees the disk space of deleted data between `lower` and `upper` by running a manual RocksDB

@@ -10,9 +10,12 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Verifies one RocksDB table, whether or not a database has it open. Any thread may do so.
 public final class TableFile {
+    private static final Logger LOG = LoggerFactory.getLogger(TableFile.class);
     private static final long CACHE_BYTES = 1 << 20;
 
     private TableFile() {}
@@ -23,12 +26,36 @@ public final class TableFile {
     }
 
     /// Reads a whole table from the file system, and verifies the checksums of its blocks. It
-    /// neither uses nor fills the caches of any store, and does not decompress the data.
+    /// neither uses nor fills the caches of any store, and does not decompress the data. After an I/O
+    /// error it tries once more.
     ///
-    /// @throws DamagedFileException if a checksum fails or the file is missing
-    /// @throws StorageException if the file cannot be read
+    /// @throws DamagedFileException if a checksum fails, the file is missing, or a read fails again
+    /// @throws StorageException if the file cannot be opened
     public static void verify(Path table) {
         NativeLibrary.load();
+        try {
+            try {
+                read(table);
+            } catch (RocksDBException first) {
+                if (!RocksFailures.hasCode(first, Status.Code.IOError)) {
+                    throw first;
+                }
+                read(table);
+                LOG.warn("{} was read only at the second attempt: {}", table, first.getMessage());
+            }
+        } catch (RocksDBException e) {
+            if (Files.notExists(table)) {
+                throw new DamagedFileException(table, "it is missing", e);
+            }
+            if (RocksFailures.hasCode(e, Status.Code.IOError) && !RocksFailures.isFailedRead(e)) {
+                throw new StorageException("cannot read " + table + ": " + e.getMessage(), e);
+            }
+            // A damaged footer may also look like a format that RocksDB does not support.
+            throw new DamagedFileException(table, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static void read(Path table) throws RocksDBException {
         // RocksDB reads the partitions of a filter only to load them into a cache.
         try (Cache cache = new LRUCache(CACHE_BYTES, 0);
                 BloomFilter filter = new BloomFilter();
@@ -41,15 +68,6 @@ public final class TableFile {
                 SstFileReader reader = new SstFileReader(options)) {
             reader.open(table.toString());
             reader.verifyChecksum();
-        } catch (RocksDBException e) {
-            if (Files.notExists(table)) {
-                throw new DamagedFileException(table, "it is missing", e);
-            }
-            if (RocksFailures.hasCode(e, Status.Code.IOError)) {
-                throw new StorageException("cannot read " + table + ": " + e.getMessage(), e);
-            }
-            // A damaged footer may also look like a format that RocksDB does not support.
-            throw new DamagedFileException(table, String.valueOf(e.getMessage()), e);
         }
     }
 }
