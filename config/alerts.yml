@@ -142,9 +142,19 @@ groups:
         annotations:
           summary: "A file in the store of {{ $labels.member }} is damaged"
           description: >-
-            The member has stopped leading and serving, and may exit. The other members keep taking writes.
-            `lattice status` names the file. Replace the member's data (docs/replace-a-disk.md).
+            The member has stopped leading and serving, and the other members keep taking writes. It normally repairs
+            itself, which ends this alert. `lattice status` names the file, and shows the progress or why there is none.
           runbook_url: docs/troubleshooting.md#latticestoredamaged
+
+      - alert: LatticeDiskFailing
+        expr: max by (job, member) (lattice_stores_damaged_again) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The store of {{ $labels.member }} is damaged again within a day of its repair"
+          description: >-
+            The member does not repair itself again, and may exit. Replace its disk (docs/replace-a-disk.md).
+          runbook_url: docs/troubleshooting.md#latticediskfailing
 
       - alert: LatticeMemberCorrupt
         expr: max by (job, tenant) (lattice_alarms{alarm="CORRUPT"}) > 0

@@ -32,7 +32,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -148,15 +151,21 @@ public final class GroupHandle implements GroupReplica {
         return raftId == null || address == null ? null : new Member(raftId, address, false);
     }
 
-    /// Returns the ids of the nodes whose stores of this group are known to be damaged.
-    public List<String> damagedNodes() {
-        return members().stream()
-                .filter(member ->
-                        health.sickness(member.raftId())
-                                .filter(found -> found.getCause() == Sickness.Cause.DAMAGED)
-                                .isPresent())
-                .map(Member::nodeId)
-                .toList();
+    /// Returns what each node whose store of this group is known to be damaged does about that, by
+    /// the node's id.
+    public Map<String, Sickness.Repair> damagedNodes() {
+        Map<String, Sickness.Repair> damaged = new TreeMap<>();
+        for (Member member : members()) {
+            health.sickness(member.raftId())
+                    .filter(found -> found.getCause() == Sickness.Cause.DAMAGED)
+                    .ifPresent(found -> damaged.put(member.nodeId(), found.getRepair()));
+        }
+        return damaged;
+    }
+
+    /// Returns when this member last repaired its store.
+    public Optional<Instant> lastRepair() {
+        return stateMachine.repair().lastRepair();
     }
 
     /// Returns the position of the last entry in this member's log, or else in its store.

@@ -6,8 +6,8 @@ import io.lattice.proto.peer.LogEnd;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
+import io.lattice.raft.health.DamagedVoter;
 import io.lattice.raft.health.GroupHealth;
-import io.lattice.raft.leader.DamagedLeader;
 import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
@@ -81,7 +81,7 @@ public final class GroupMember {
     private final GroupHealth health;
     private final Membership membership;
     private final Watchdog watchdog;
-    private final DamagedLeader damagedLeader;
+    private final DamagedVoter damagedVoter;
     private final LeakedRequests leaked;
     private final GroupOpener opening;
     private final GroupLeaver leaving;
@@ -164,7 +164,9 @@ public final class GroupMember {
                                 host.settings().ratis().logRetainedEntries(),
                                 () -> host.load().get().getLeaderships()),
                         log.found(),
+                        host.selfRepair(),
                         applyEvents);
+        view.withdrawWhile(stateMachine.repair()::isUnfitToLead);
         this.leadership =
                 new Leadership(
                         calls,
@@ -179,9 +181,15 @@ public final class GroupMember {
                         view,
                         leadership,
                         led,
-                        stateMachine.verifier()::damagedFile,
+                        stateMachine.repair()::status,
                         host.settings().ratis().electionTimeoutMin());
-        this.damagedLeader = new DamagedLeader(view, leadership, health::isDamaged);
+        this.damagedVoter =
+                new DamagedVoter(
+                        view,
+                        leadership,
+                        health,
+                        stateMachine.repair()::isUnfitToLead,
+                        electionTimeoutMax);
         this.membership =
                 new Membership(
                         calls,
@@ -247,6 +255,7 @@ public final class GroupMember {
                         termFile,
                         appenders,
                         appliedMs,
+                        stateMachine.repair()::isStalled,
                         proposer,
                         members,
                         leadership,
@@ -307,7 +316,8 @@ public final class GroupMember {
     }
 
     /// Opens the group and, on the first start, founds or joins it. Returns when this node is a
-    /// member. The group may not have a leader yet.
+    /// member. The group may not have a leader yet. A store that is too damaged to be opened is
+    /// repaired first.
     ///
     /// A node that was removed while it was down cannot learn that from its log. It therefore asks
     /// the other members first, and moves its log and store aside if a leader confirms the removal.
@@ -319,6 +329,9 @@ public final class GroupMember {
             return false;
         }
         openDivision();
+        if (!opening.awaitUnlessGone(stateMachine::hasStore)) {
+            return false;
+        }
         if (host.identity().founders().isFetching(group.id())
                 || (!view.isMember() && !view.hasHistory())) {
             opening.join(view);
@@ -340,7 +353,8 @@ public final class GroupMember {
         }
         openDivision();
         // A node that was never admitted knows no voter that could confirm its removal.
-        return !view.voters().current().isEmpty();
+        return !view.voters().current().isEmpty()
+                && opening.awaitUnlessGone(stateMachine::hasStore);
     }
 
     /// Moves the log and the store aside if a leader confirms that this node has been removed, and
@@ -415,7 +429,8 @@ public final class GroupMember {
                     waiting[0] |= handle.proposer().tick(now);
                     waiting[0] |= applyWait.expire(now);
                     watchdog.tick(now);
-                    damagedLeader.tick(now);
+                    damagedVoter.tick(now);
+                    stateMachine.repair().tick(now);
                     leaked.tick(now);
                     log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
                     if (!log.syncs().isSynced() || view.leader() == null) {
@@ -527,6 +542,11 @@ public final class GroupMember {
     /// the existence of its log is recorded on disk.
     boolean isOpen() {
         return answering;
+    }
+
+    /// Returns whether this member may ask for votes.
+    boolean mayStand() {
+        return damagedVoter.mayStand();
     }
 
     LatticeStateMachine stateMachine() {

@@ -93,6 +93,7 @@ public final class RaftHost implements AutoCloseable {
     /// @param storeOptions supplies the options for the store of a group that is being opened
     /// @param snapshotThresholdEntries the number of log entries between two checkpoints (local
     ///     snapshots of the state)
+    /// @param selfRepair whether a member replaces its damaged store with the leader's data
     /// @param members sends requests to members of any group, addressed by Raft identity
     /// @param fatal receives errors that must end the process; called on any thread
     /// @param load supplies the number of groups that this process leads
@@ -103,6 +104,7 @@ public final class RaftHost implements AutoCloseable {
             RatisServer ratis,
             Supplier<StoreOptions> storeOptions,
             long snapshotThresholdEntries,
+            boolean selfRepair,
             PeerClients members,
             ScheduledExecutorService ticker,
             ExecutorService completions,
@@ -115,6 +117,7 @@ public final class RaftHost implements AutoCloseable {
             RaftIdentity identity,
             IntFunction<StoreOptions> storeOptions,
             long snapshotThresholdEntries,
+            boolean selfRepair,
             BiConsumer<String, Throwable> fatal)
             throws IOException {
         PeerTls material = settings.tls();
@@ -132,6 +135,7 @@ public final class RaftHost implements AutoCloseable {
                                 fatal),
                         () -> storeOptions.apply(reserved.size()),
                         snapshotThresholdEntries,
+                        selfRepair,
                         new PeerClients(
                                 identity.raftId(),
                                 this::addressOf,
@@ -158,12 +162,14 @@ public final class RaftHost implements AutoCloseable {
     ///     this process, including the one that is being opened
     /// @param snapshotThresholdEntries the number of log entries between two checkpoints (local
     ///     snapshots of the state)
+    /// @param selfRepair whether a member replaces its damaged store with the leader's data
     /// @param fatal receives errors that must end the process; called on any thread
     /// @throws IOException if a directory or port can't be used; nothing was changed
     public static RaftHost start(
             RaftSettings settings,
             IntFunction<StoreOptions> storeOptions,
             long snapshotThresholdEntries,
+            boolean selfRepair,
             BiConsumer<String, Throwable> fatal)
             throws IOException {
         RaftPort.requireFree(settings.ratis());
@@ -171,7 +177,14 @@ public final class RaftHost implements AutoCloseable {
         RaftHost host = null;
         boolean started = false;
         try {
-            host = new RaftHost(settings, identity, storeOptions, snapshotThresholdEntries, fatal);
+            host =
+                    new RaftHost(
+                            settings,
+                            identity,
+                            storeOptions,
+                            snapshotThresholdEntries,
+                            selfRepair,
+                            fatal);
             host.parts.ratis().start();
             host.ticks.start();
             host.scrubber.start(e -> fatal.accept("the verification of the stores failed", e));
@@ -301,6 +314,12 @@ public final class RaftHost implements AutoCloseable {
         public boolean maySupport(RaftGroupId group, long term, long index) {
             GroupMember member = groups.get(group);
             return member == null || member.log().maySupport(term, index);
+        }
+
+        @Override
+        public boolean mayStand(RaftGroupId group) {
+            GroupMember member = groups.get(group);
+            return member == null || member.mayStand();
         }
 
         @Override

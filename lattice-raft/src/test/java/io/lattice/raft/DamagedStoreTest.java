@@ -1,21 +1,23 @@
 package io.lattice.raft;
 
+import static io.lattice.raft.StoreFiles.database;
+import static io.lattice.raft.StoreFiles.flipIn;
+import static io.lattice.raft.StoreFiles.flipInKeys;
+import static io.lattice.raft.StoreFiles.tableOf;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.statemachine.raft.RepairStatus;
 import io.lattice.statemachine.raft.StoreVerifier;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.ManifestFile;
-import io.lattice.statemachine.storage.TableFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -57,46 +59,15 @@ class DamagedStoreTest {
         return node.member().stateMachine().verifier();
     }
 
-    private static Path database(TestNode node) {
-        return node.settings().store().resolve("db");
+    private static Path damagedFile(TestNode node) {
+        RepairStatus status = node.member().stateMachine().repair().status();
+        return status == null ? null : status.file();
     }
 
     private static Path checkpoint(TestNode node) throws IOException {
         List<Path> all = FileTrees.list(node.settings().store().resolve("snapshots"));
         assertThat(all).hasSize(1);
         return all.getFirst();
-    }
-
-    /// Flips a bit in the table that holds the current keys.
-    private static Path flipInKeys(TestNode.Plan node) throws IOException {
-        return flip(tableOf(node.store().resolve("db"), "current"));
-    }
-
-    private static void flipIn(Path folder, String kind) throws IOException {
-        for (Path file : FileTrees.list(folder)) {
-            if (file.getFileName().toString().startsWith(kind)) {
-                flip(file);
-            }
-        }
-    }
-
-    /// Returns the oldest table of a column family, which the table's properties name.
-    private static Path tableOf(Path database, String family) throws IOException {
-        for (Path file : FileTrees.list(database).stream().sorted().toList()) {
-            if (TableFile.isTable(file)
-                    && Files.readString(file, StandardCharsets.ISO_8859_1)
-                            .contains("name" + family)) {
-                return file;
-            }
-        }
-        throw new IOException(database + " has no table of the family " + family);
-    }
-
-    /// Flips a bit near the start of a file, in place, and returns the file.
-    private static Path flip(Path file) throws IOException {
-        byte[] content = Files.readAllBytes(file);
-        content[10] ^= 1;
-        return Files.write(file, content, StandardOpenOption.WRITE);
     }
 
     private TestNode restart(TestNode node) throws Exception {
@@ -129,8 +100,8 @@ class DamagedStoreTest {
         await().atMost(LIMIT).until(node.handle().health()::isDamaged);
         TestNode restarted = restart(node);
 
-        assertThat(verifier(restarted).damagedFile()).isEqualTo(table);
-        assertThat(restarted.handle().damagedNodes()).containsExactly("n1");
+        assertThat(damagedFile(restarted)).isEqualTo(table);
+        assertThat(restarted.handle().damagedNodes()).containsOnlyKeys("n1");
         assertThatThrownBy(() -> restarted.get("key"))
                 .hasCauseInstanceOf(DamagedFileException.class);
         nodes.assertNothingFatal();
@@ -156,9 +127,9 @@ class DamagedStoreTest {
     }
 
     @Test
-    void aTableThatCannotBeReadEndsTheProcess() throws Exception {
+    void aTableThatCannotBeOpenedEndsTheProcess() throws Exception {
         TestNode node = start(1);
-        Path table = tableOf(database(node), "current");
+        Path table = tableOf(database(node.settings()), "current");
         Files.delete(table);
         Files.createSymbolicLink(table, table);
 
@@ -189,13 +160,12 @@ class DamagedStoreTest {
     @Test
     void aLeaderWithADamagedTableHandsOverInsteadOfSendingIt() throws Exception {
         TestNode damaged = start(3);
-        Path table = flipInKeys(damaged.settings());
+        flipInKeys(damaged.settings());
 
         TestNode replaced = replaceDisk(otherThan(damaged));
 
         assertIntact(replaced);
-        await().atMost(LIMIT).until(() -> table.equals(verifier(damaged).damagedFile()));
-        await().atMost(LIMIT).until(() -> nodes.awaitLeader() != damaged);
+        await().atMost(LIMIT).until(() -> damaged.handle().lastRepair().isPresent());
         assertThat(replaced.put("later", VALUE)).isPositive();
         nodes.assertNothingFatal();
     }
@@ -213,21 +183,47 @@ class DamagedStoreTest {
     }
 
     @Test
+    void aLeaderWhoseCheckpointsWereDeletedMakesAnotherForANewcomer() throws Exception {
+        TestNode leader = start(3);
+        FileTrees.delete(leader.settings().store().resolve("snapshots"));
+
+        TestNode replaced = replaceDisk(otherThan(leader));
+
+        assertIntact(replaced);
+        assertThat(replaced.checkpointIndex()).isPositive();
+        nodes.assertNothingFatal();
+    }
+
+    @Test
+    void theVerificationReplacesADeletedCheckpoint() throws Exception {
+        TestNode node = start(1);
+        FileTrees.delete(checkpoint(node));
+
+        verifier(node).verifyAll(_ -> {});
+
+        assertThat(ManifestFile.verify(checkpoint(node))).isPositive();
+    }
+
+    @Test
     void theOthersKnowOfTheDamageEvenAfterTheMemberHasStopped() throws Exception {
-        TestNode damaged = start(3);
-        TestNode other = otherThan(damaged);
-        String name = damaged.settings().nodeId();
+        TestNode former = start(3);
+        TestNode other = otherThan(former);
+        String name = former.settings().nodeId();
         nodes.all().forEach(node -> node.monitorHealth(false));
-        flipIn(database(damaged), "MANIFEST");
+        // A member that has just been repaired stays damaged.
+        StoreFiles.pretendRepaired(former.settings());
+        TestNode damaged = restart(former);
+        damaged.monitorHealth(false);
+        flipIn(database(damaged.settings()), "MANIFEST");
 
         verifier(damaged).verifyAll(_ -> {});
 
         await().atMost(LIMIT).until(() -> damaged.handle().relayTarget() != null);
-        await().atMost(LIMIT).until(() -> other.handle().damagedNodes().contains(name));
+        await().atMost(LIMIT).until(() -> other.handle().damagedNodes().containsKey(name));
         nodes.stop(damaged);
         await().atMost(LIMIT)
                 .until(() -> !other.handle().health().reaches(damaged.handle().view().raftId()));
-        assertThat(other.handle().damagedNodes()).containsExactly(name);
+        assertThat(other.handle().damagedNodes()).containsOnlyKeys(name);
         assertThat(other.put("later", VALUE)).isPositive();
     }
 }

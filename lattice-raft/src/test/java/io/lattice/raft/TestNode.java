@@ -234,6 +234,7 @@ public final class TestNode implements AutoCloseable {
                         settings.raft(),
                         _ -> STORE,
                         snapshotThreshold,
+                        /* selfRepair= */ true,
                         (what, cause) -> fatal.add(what + ": " + cause));
         boolean open = false;
         try {

@@ -125,7 +125,9 @@ public final class ClusterSurvey {
                     && (node.getSickness().isEmpty()
                             || CAUSES.indexOf(member.getSicknessCause())
                                     < CAUSES.indexOf(node.getSicknessCause()))) {
-                node.setSicknessCause(member.getSicknessCause()).setSickness(member.getSickness());
+                node.setSicknessCause(member.getSicknessCause())
+                        .setSickness(member.getSickness())
+                        .setRepair(member.getRepair());
             }
             if (member.getResponds() && node.getState() == NodeView.State.DOWN) {
                 node.setState(NodeView.State.HEARD);

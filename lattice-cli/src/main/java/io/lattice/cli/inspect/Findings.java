@@ -30,6 +30,7 @@ final class Findings {
 
     private final ClusterViewOrBuilder view;
     private final FindingList findings = new FindingList();
+    private final DamageFindings damage = new DamageFindings(findings);
     private final Set<String> down = new TreeSet<>();
 
     private Findings(ClusterViewOrBuilder view) {
@@ -180,10 +181,7 @@ final class Findings {
         String name = node.getName();
         boolean damaged = node.getSicknessCause().equals("damaged");
         if (damaged) {
-            findings.problem(
-                    "LatticeStoreDamaged",
-                    "Node %s has a damaged store: %s".formatted(name, node.getSickness()),
-                    damageAdvice(name));
+            damage.checkDamaged(node, fewestVoters(name));
         }
         if (down.contains(name)) {
             String atRisk =
@@ -210,7 +208,7 @@ final class Findings {
                             ? "Start it again. It is in no group, so run `lattice node remove %s` if it is gone for good."
                                     .formatted(name)
                             : damaged
-                                    ? "Repair its damaged store."
+                                    ? "Follow the advice for its damaged store."
                                     : "Start it again. If its disk is lost or damaged, or it runs but stays out, run `lattice recover` there (docs/replace-a-disk.md).");
         } else if (!damaged && !node.getSickness().isEmpty()) {
             findings.problem(
@@ -231,24 +229,14 @@ final class Findings {
         }
     }
 
-    private String damageAdvice(String node) {
-        int fewestVoters =
-                view.getGroupsList().stream()
-                        .map(Findings::voters)
-                        .filter(voters -> voters.contains(node))
-                        .mapToInt(List::size)
-                        .min()
-                        .orElse(0);
-        return switch (fewestVoters) {
-            case 1 ->
-                    "No other voter has its data. Try `etcdctl snapshot save` before you stop it. If that fails, keep its directories, and restore a backup. See LatticeStoreDamaged in docs/troubleshooting.md.";
-            case 2 ->
-                    down.contains(node)
-                            ? "Start it once, and remove it from the cluster if it stays up. If it exits again, force the group on the other voter. See LatticeStoreDamaged in docs/troubleshooting.md."
-                            : "The other voter has no majority without it, so remove it from the cluster before you stop it. See LatticeStoreDamaged in docs/troubleshooting.md.";
-            default ->
-                    "Replace its data as docs/replace-a-disk.md describes. A restart does not repair it.";
-        };
+    /// Returns the number of voters in the smallest group in which a node votes, or 0.
+    private int fewestVoters(String node) {
+        return view.getGroupsList().stream()
+                .map(Findings::voters)
+                .filter(voters -> voters.contains(node))
+                .mapToInt(List::size)
+                .min()
+                .orElse(0);
     }
 
     private static String sicknessAdvice(String cause) {
@@ -303,6 +291,7 @@ final class Findings {
             }
         }
 
+        damage.checkRepaired(report);
         checkOtherGroups(report);
         String state = report.getManifestState();
         if (state.equals(CacheState.STALE.toString())

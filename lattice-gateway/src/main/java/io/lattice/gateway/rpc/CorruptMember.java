@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /// not let through, because it may read.
 ///
 /// A member whose store has a damaged file refuses the calls of all tenants that it does not relay.
-/// Only the sole member of a group still serves ranges, so that its intact keys can be saved. A
+/// Only a member without a healthy peer still serves ranges, so that its intact keys can be saved. A
 /// range that needs the damaged block fails.
 ///
 /// Thread-safe. The check costs one map lookup per call.
@@ -92,7 +92,8 @@ public final class CorruptMember implements ServerInterceptor {
     }
 
     private @Nullable Status refusal(int keyspace, String method) {
-        if (group.health().isDamaged() && !(method.equals(RANGE) && group.members().size() == 1)) {
+        if (group.health().isDamaged()
+                && !(method.equals(RANGE) && !group.health().hasIntactPeer())) {
             return ErrorMapper.DAMAGED;
         }
         return isCorrupt(keyspace) && !MethodTrait.BLIND_WRITE.appliesTo(method) ? CORRUPT : null;

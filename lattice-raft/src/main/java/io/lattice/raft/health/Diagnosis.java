@@ -5,7 +5,7 @@ import io.lattice.proto.peer.Sickness;
 import io.lattice.proto.peer.Sickness.Cause;
 import io.lattice.proto.peer.Standing;
 import io.lattice.raft.peer.RaftId;
-import java.nio.file.Path;
+import io.lattice.statemachine.raft.RepairStatus;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// has been absent for a while. With a patience of 500 ms, a disk that hangs is found after about
 /// that time, and one that takes 25 ms for each fsync after 2 s.
 ///
-/// A damaged store needs neither peers nor patience, because a failed checksum is proof.
+/// A damaged store needs neither peers nor patience, because the failed read is proof.
 final class Diagnosis {
     /// A faster fsync is never a symptom.
     static final long FSYNC_MS_MIN = 15;
@@ -45,7 +45,7 @@ final class Diagnosis {
     private static final long START_MS = 5_000;
 
     private final long patienceMs;
-    private final Supplier<@Nullable Path> damagedFile;
+    private final Supplier<@Nullable RepairStatus> storeDamage;
     private final Map<Cause, Score> scores = new EnumMap<>(Cause.class);
 
     private long nowMs;
@@ -62,10 +62,10 @@ final class Diagnosis {
 
     /// Creates the diagnosis of a healthy member.
     ///
-    /// @param damagedFile supplies a damaged file of the member's store, or null
-    Diagnosis(long patienceMs, Supplier<@Nullable Path> damagedFile) {
+    /// @param storeDamage supplies the damage of the member's store, or null
+    Diagnosis(long patienceMs, Supplier<@Nullable RepairStatus> storeDamage) {
         this.patienceMs = patienceMs;
-        this.damagedFile = damagedFile;
+        this.storeDamage = storeDamage;
         // Disks and processors fail in bursts, so their scores fade slowly, and recovery takes
         // long.
         scores.put(Cause.STARVED, new Score(this::starved, 0.1, 10_000));
@@ -96,10 +96,22 @@ final class Diagnosis {
 
     /// Returns the sickness of a member whose store is damaged, or null. Any thread may call this.
     Sickness.@Nullable Builder damage() {
-        Path file = damagedFile.get();
-        return file == null
-                ? null
-                : Sickness.newBuilder().setCause(Cause.DAMAGED).setEvidence(file + " is damaged");
+        RepairStatus status = storeDamage.get();
+        if (status == null) {
+            return null;
+        }
+        return Sickness.newBuilder()
+                .setCause(Cause.DAMAGED)
+                .setEvidence(status.file() + " is damaged")
+                .setRepairDetail(status.detail())
+                .setRepair(
+                        switch (status.state()) {
+                            case REPAIRING -> Sickness.Repair.REPAIRING;
+                            case FAILING -> Sickness.Repair.FAILING;
+                            case OFF -> Sickness.Repair.OFF;
+                            case ALONE -> Sickness.Repair.ALONE;
+                            case REPEATED -> Sickness.Repair.REPEATED;
+                        });
     }
 
     /// Returns whether the last picture showed a symptom.
@@ -109,14 +121,14 @@ final class Diagnosis {
 
     /// Returns whether the member is sick, and is not merely waiting for its recovery to be confirmed.
     boolean isAcute() {
-        return damagedFile.get() != null
+        return storeDamage.get() != null
                 || scores.values().stream().anyMatch(score -> score.showing && score.isSick());
     }
 
     /// Returns whether another member would serve this one's clients better. Starvation alone is no
     /// reason, because relaying needs the processor too.
     boolean needsRelay() {
-        return damagedFile.get() != null
+        return storeDamage.get() != null
                 || scores.entrySet().stream()
                         .anyMatch(entry ->
                                 entry.getKey() != Cause.STARVED && entry.getValue().isSick());

@@ -10,7 +10,7 @@ import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisRegistries;
 import io.lattice.raft.write.Voters;
-import java.nio.file.Path;
+import io.lattice.statemachine.raft.RepairStatus;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -49,17 +49,17 @@ public final class GroupHealth {
 
     /// Creates the health of a member that need not be open yet.
     ///
-    /// @param damagedFile supplies a damaged file of the member's store, or null
+    /// @param damage supplies the damage of the member's store, or null
     public GroupHealth(
             UUID groupId,
             RaftView view,
             Leadership leadership,
             LedGroup led,
-            Supplier<@Nullable Path> damagedFile,
+            Supplier<@Nullable RepairStatus> damage,
             Duration electionTimeoutMin) {
         this.groupId = groupId.toString();
         this.view = view;
-        this.diagnosis = new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin), damagedFile);
+        this.diagnosis = new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin), damage);
         this.treatment = new Treatment(diagnosis, new RaftActions(leadership, led));
     }
 
@@ -144,6 +144,31 @@ public final class GroupHealth {
         return diagnosis.damage() != null;
     }
 
+    /// Returns whether another voter has reported that its store is damaged.
+    boolean isDamaged(String raftId) {
+        return damagedPeers.containsKey(raftId);
+    }
+
+    /// Returns whether a majority of the voters runs, but none with an intact store can be elected.
+    boolean isNeededAsLeader() {
+        GroupPicture group = picture;
+        return group != null && !group.lacksMajority() && group.intactCandidates().isEmpty();
+    }
+
+    /// Returns whether it is known that too few voters run to elect a leader.
+    boolean lacksMajority() {
+        GroupPicture group = picture;
+        return group != null && group.lacksMajority();
+    }
+
+    /// Returns whether another voter may have an intact store and be running.
+    public boolean hasIntactPeer() {
+        GroupPicture group = picture;
+        return group == null
+                ? view.voters().all().stream().anyMatch(id -> !id.equals(view.raftId()))
+                : group.others().stream().anyMatch(other -> !other.isDamaged());
+    }
+
     /// Sets the callback that runs after each assessment, several times a second. It must not block.
     public void onAssessed(Runnable callback) {
         listener = callback;
@@ -190,6 +215,7 @@ public final class GroupHealth {
                         ? ". It has stopped serving."
                         : ". It serves its clients itself.";
         return sickness.getEvidence()
+                + (sickness.getRepairDetail().isEmpty() ? "" : ". " + sickness.getRepairDetail())
                 + (sickness.getGaveUpLeadership() ? ". It has given up leadership" : "")
                 + (sickness.getRelaysTo().isEmpty()
                         ? unrelayed

@@ -105,28 +105,59 @@ record GroupPicture(Voters voters, Member self, long fsyncMs, List<Member> other
                 .collect(Collectors.toSet());
     }
 
+    /// Returns this member and the others that it reaches.
+    private List<Member> survivors() {
+        return Stream.concat(Stream.of(self), others.stream())
+                .filter(member -> !self.node.getExitedList().contains(member.id()))
+                .filter(member -> self.reaches(member.id()))
+                .toList();
+    }
+
+    /// Returns whether too few voters run to elect a leader.
+    boolean lacksMajority() {
+        return !voters.isMajority(survivors().stream().map(Member::id).toList());
+    }
+
+    /// Returns the members with intact stores whose logs are long enough to win an election.
+    List<Member> intactCandidates() {
+        List<Member> survivors = survivors();
+        return survivors.stream()
+                .filter(candidate -> !candidate.isDamaged() && canWin(candidate, survivors))
+                .toList();
+    }
+
+    private boolean canWin(Member candidate, List<Member> survivors) {
+        return voters.isMajority(
+                survivors.stream()
+                        .filter(voter ->
+                                voter.standing.getLastIndex() <= candidate.standing.getLastIndex())
+                        .map(Member::id)
+                        .toList());
+    }
+
     /// Returns whether a majority has seen the leader's process exit, and this member is the one
-    /// among them that should stand for election. Only the longest log gets all their votes.
+    /// among them that should stand for election. The longest log gets all their votes, but a damaged
+    /// member stands only if no other can win.
     boolean isHeir() {
         String leader = self.standing.getLeader();
         if (!self.node.getExitedList().contains(leader) || !voters.contains(self.id())) {
             return false;
         }
-        List<Member> survivors =
-                Stream.concat(Stream.of(self), others.stream())
-                        .filter(member -> !member.id().equals(leader))
-                        .toList();
+        List<Member> survivors = survivors();
         List<String> witnesses =
                 survivors.stream()
                         .filter(member -> member.standing.getTerm() == self.standing.getTerm())
                         .filter(member -> member.node.getExitedList().contains(leader))
                         .map(Member::id)
                         .toList();
+        List<Member> intact = intactCandidates();
         Comparator<Member> precedence =
                 Comparator.comparingLong((Member member) -> -member.standing.getLastIndex())
                         .thenComparingInt(Member::handicap)
                         .thenComparing(Member::id);
         return voters.isMajority(witnesses)
-                && Collections.min(survivors, precedence).id().equals(self.id());
+                && Collections.min(intact.isEmpty() ? survivors : intact, precedence)
+                        .id()
+                        .equals(self.id());
     }
 }

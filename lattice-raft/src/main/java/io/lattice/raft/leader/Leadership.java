@@ -73,7 +73,7 @@ public final class Leadership implements AutoCloseable {
 
     /// Transfers leadership to the best follower, or steps down if there is none or it is not
     /// elected. Returns immediately.
-    void handOver(String reason) {
+    public void handOver(String reason) {
         if (!underWay.compareAndSet(false, true)) {
             return;
         }
@@ -188,7 +188,7 @@ public final class Leadership implements AutoCloseable {
     }
 
     /// Returns the result of [#keepUp] without this node.
-    Set<String> othersThatKeepUp() {
+    public Set<String> othersThatKeepUp() {
         Set<String> others = keepUp();
         others.remove(view.raftId());
         return others;

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -19,6 +20,7 @@ import java.util.function.Predicate;
 /// readings and carries out the watchdog's actions. Used by the Raft ticker thread.
 ///
 /// @param workedMs supplies the CPU time that the apply thread has used, in milliseconds
+/// @param awaitsRepair reports whether entries are not applied because the store is damaged
 /// @param stalledDisks tests whether another voter reports that its disk has stalled
 /// @param fatal ends the process
 public record LocalNode(
@@ -26,6 +28,7 @@ public record LocalNode(
         TermFile termFile,
         LogAppenders appenders,
         LongSupplier workedMs,
+        BooleanSupplier awaitsRepair,
         Proposer proposer,
         PeerSender peers,
         Leadership leadership,
@@ -41,6 +44,7 @@ public record LocalNode(
         // Each is read before the index that bounds it, so that index can only be greater.
         long flushed = view.flushedIndex();
         long applied = view.appliedIndex();
+        long committed = view.committedIndex();
         return new Vitals(
                 leads,
                 term,
@@ -49,8 +53,8 @@ public record LocalNode(
                         view.startIndex(),
                         view.lastIndex(),
                         flushed,
-                        view.committedIndex(),
-                        applied),
+                        committed,
+                        awaitsRepair.getAsBoolean() ? committed : applied),
                 workedMs.getAsLong(),
                 proposer.refusedNanos(System.nanoTime()),
                 view.voters(),

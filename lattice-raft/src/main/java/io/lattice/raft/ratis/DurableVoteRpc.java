@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.function.Predicate;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -30,19 +31,26 @@ import org.apache.ratis.util.ProtoUtils;
 /// could then have two leaders. Thread-safe.
 ///
 /// @param port Ratis' own RPC services, which learn of no peer and so open no connection
+/// @param mayStand whether this node may ask for votes in a group
 record DurableVoteRpc(
-        GrpcServices port, StoredVotes votes, ElectionGuard elections, PeerChannels channels)
+        GrpcServices port,
+        StoredVotes votes,
+        ElectionGuard elections,
+        Predicate<RaftGroupId> mayStand,
+        PeerChannels channels)
         implements GrpcServices {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-        RequestVoteReplyProto refusal = elections.refusal(request);
+        RaftRpcRequestProto ballot = request.getServerRequest();
+        RaftGroupId group = ProtoUtils.toRaftGroupId(ballot.getRaftGroupId());
+        RequestVoteReplyProto refusal =
+                mayStand.test(group) ? elections.refusal(request) : ElectionGuard.rejection(ballot);
         if (refusal != null) {
             return refusal;
         }
-        RaftRpcRequestProto ballot = request.getServerRequest();
-        votes.sync(ProtoUtils.toRaftGroupId(ballot.getRaftGroupId()).getUuid());
+        votes.sync(group.getUuid());
         channels.tryNow(RaftPeerId.valueOf(ballot.getReplyId()));
         return recipient(ballot).requestVote(request);
     }

@@ -34,6 +34,11 @@ record ElectionGuard(Electable electable) {
                 last.getIndex())) {
             return null;
         }
+        return rejection(asked);
+    }
+
+    /// Returns a rejection in the name of a vote request's recipient.
+    static RequestVoteReplyProto rejection(RaftRpcRequestProto asked) {
         return RequestVoteReplyProto.newBuilder()
                 .setServerReply(
                         RaftRpcReplyProto.newBuilder()

@@ -5,6 +5,7 @@ import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.raft.FollowerHold;
 import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.SnapshotWire;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.Comparator;
@@ -41,7 +42,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// The data in flight stays below [#BYTES_IN_FLIGHT_MAX] plus one request. An unreachable follower
 /// gets only heartbeats. A [FollowerHold] keeps the log entries and the checkpoint (a local
-/// snapshot of the state) that the follower still needs from being deleted.
+/// snapshot of the state) that the follower still needs from being deleted. A follower that repairs its
+/// store gets entries and a snapshot at once, so that the group can count on it meanwhile.
 ///
 /// [#run] has its own thread. A small entry for a follower that has been sent all earlier ones does
 /// not wait for that thread: the thread that appended the entry sends it. Only the holder of
@@ -107,6 +109,9 @@ final class PushingAppender extends LogAppenderBase {
     private boolean catchingUpFromSnapshot;
     private boolean unreadable;
 
+    /// Whether the follower has just asked for a snapshot with which to repair its store.
+    private boolean repairAsked;
+
     /// Requests with a smaller call id were sent before the next index was last corrected.
     private long firstCurrentCall;
 
@@ -152,7 +157,7 @@ final class PushingAppender extends LogAppenderBase {
 
     @Override
     public void run() throws InterruptedException, IOException {
-        try (FollowerHold hold = ((LatticeStateMachine) getServer().getStateMachine()).newHold()) {
+        try (FollowerHold hold = machine().newHold()) {
             while (isRunning()) {
                 long waitNanos = takeTurn(hold);
                 getLeaderState().checkHealth(getFollower());
@@ -174,6 +179,10 @@ final class PushingAppender extends LogAppenderBase {
                 sending.unlock();
             }
         }
+    }
+
+    private LatticeStateMachine machine() {
+        return (LatticeStateMachine) getServer().getStateMachine();
     }
 
     /// Does all that is due, and returns the nanoseconds until something else is.
@@ -309,9 +318,13 @@ final class PushingAppender extends LogAppenderBase {
                 getLeaderState().onFollowerTerm(getFollower(), response.getTerm());
                 continue;
             }
+            if (SnapshotWire.asksForRepair(response)) {
+                repairAsked = !snapshots.isRunning();
+                continue;
+            }
             metrics.onRequestInconsistency(follower);
             if (response.getServerReply().getCallId() >= firstCurrentCall
-                    && !snapshots.isRunning()) {
+                    && !snapshots.holdsEntries()) {
                 goBack(next);
             }
         }
@@ -336,12 +349,13 @@ final class PushingAppender extends LogAppenderBase {
     }
 
     private void handleInstalledSnapshot() throws InterruptedException {
+        boolean heldEntries = snapshots.holdsEntries();
         TermIndex last = snapshots.poll();
-        if (last == null) {
+        FollowerInfo info = getFollower();
+        if (last == null || (!heldEntries && info.getNextIndex() > last.getIndex())) {
             return;
         }
         installed = last;
-        FollowerInfo info = getFollower();
         info.updateMatchIndex(last.getIndex());
         info.setAttemptedToInstallSnapshot();
         continueAt(last.getIndex() + 1);
@@ -353,26 +367,40 @@ final class PushingAppender extends LogAppenderBase {
 
     /// Sends the entries or the snapshot that the follower needs, if it can be reached.
     private void replicate(FollowerHold hold) throws IOException {
-        if (snapshots.isRunning()) {
+        if (snapshots.holdsEntries()) {
             return;
         }
         SnapshotInfo needed = shouldInstallSnapshot();
-        if (catchingUpFromSnapshot ? silenceMs() > HOLD_SILENCE_MS_MAX : isSilent()) {
-            hold.release();
-        } else if (needed == null) {
-            long inFlight = entries.firstIndexInFlight();
-            long first =
-                    inFlight == AppendStream.NO_ENTRY ? getFollower().getNextIndex() : inFlight;
-            // A request names the term of the entry before its first one.
-            hold.keepLogFrom(first - 1);
+        if (repairAsked && needed == null && !machine().repair().isUnfitToLead()) {
+            snapshots.begin(hold, machine().getLastAppliedTermIndex(), true);
+        }
+        repairAsked = false;
+        if (!snapshots.isRunning()) {
+            adjust(hold, needed != null);
         }
         blocked = needed != null || heartbeats.isFailing() || entries.pauseNanos() > 0;
         if (!blocked) {
             sendEntries();
             catchingUpFromSnapshot &= hasAppendEntries();
-        } else if (needed != null && !heartbeats.isFailing() && !isSilent()) {
+        } else if (needed != null
+                && !snapshots.isRunning()
+                && !heartbeats.isFailing()
+                && !isSilent()) {
             catchingUpFromSnapshot = true;
-            snapshots.begin(hold, needed.getTermIndex());
+            snapshots.begin(hold, needed.getTermIndex(), false);
+        }
+    }
+
+    /// Keeps the entries that the follower needs, unless it has been silent for too long.
+    private void adjust(FollowerHold hold, boolean needsSnapshot) {
+        if (catchingUpFromSnapshot ? silenceMs() > HOLD_SILENCE_MS_MAX : isSilent()) {
+            hold.release();
+        } else if (!needsSnapshot) {
+            long inFlight = entries.firstIndexInFlight();
+            long first =
+                    inFlight == AppendStream.NO_ENTRY ? getFollower().getNextIndex() : inFlight;
+            // A request names the term of the entry before its first one.
+            hold.keepLogFrom(first - 1);
         }
     }
 
@@ -440,7 +468,7 @@ final class PushingAppender extends LogAppenderBase {
 
         resetHeartbeatTrigger();
         // The follower can't have the previous entry yet if that is on its way.
-        boolean inFlight = entries.requestsInFlight() > 0 || snapshots.isRunning();
+        boolean inFlight = entries.requestsInFlight() > 0 || snapshots.holdsEntries();
         send(heartbeats, List.of(), inFlight ? null : getPrevious(getFollower().getNextIndex()));
     }
 

@@ -4,6 +4,7 @@ import io.lattice.raft.write.LeadershipView;
 import io.lattice.raft.write.Voters;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -25,6 +26,7 @@ public final class RaftView implements LeadershipView {
     private final String raftId;
     private final RaftPeerId peerId;
     private volatile RaftServer.@Nullable Division division;
+    private volatile BooleanSupplier unfit = () -> false;
 
     /// Creates a view whose division is not open yet.
     ///
@@ -37,6 +39,11 @@ public final class RaftView implements LeadershipView {
     /// Attaches the division that Ratis has opened.
     public void open(RaftServer.Division opened) {
         division = opened;
+    }
+
+    /// Sets the condition under which this node does none of a leader's work, even if it is elected.
+    public void withdrawWhile(BooleanSupplier unfitToLead) {
+        unfit = unfitToLead;
     }
 
     public boolean isOpen() {
@@ -87,8 +94,16 @@ public final class RaftView implements LeadershipView {
 
     /// Returns whether this node is the leader and has applied all entries of earlier terms. It may
     /// have been deposed without knowing it. Only a read index request can rule that out.
+    ///
+    /// Every proposal, read and decision of a leader depends on this method. A leader whose store is
+    /// damaged is not ready, unless it is the only voter.
     @Override
     public boolean isReadyLeader() {
+        return hasCommittedInTerm() && !unfit.getAsBoolean();
+    }
+
+    /// Returns whether this node is the leader, and has committed an entry of its own term.
+    public boolean hasCommittedInTerm() {
         return leads() && info().isLeaderReady();
     }
 

@@ -79,6 +79,9 @@ public final class RatisServer {
         /// @param index the index of that entry
         boolean maySupport(RaftGroupId group, long term, long index);
 
+        /// Returns whether this node may ask for votes in a group.
+        boolean mayStand(RaftGroupId group);
+
         /// Reports that this node, as a follower, has written more of a group's log to disk. Does
         /// not block.
         void stored(RaftGroupId group);
@@ -128,7 +131,8 @@ public final class RatisServer {
                         channels,
                         votes,
                         new ElectionGuard(groups::maySupport),
-                        group -> groups.stateMachine(group).isInstalling(),
+                        groups::mayStand,
+                        groups::stateMachine,
                         forgottenAfter,
                         groups::stored)
                 .register(parameters);

@@ -1,6 +1,7 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.raft.peer.StoredVotes;
+import io.lattice.statemachine.raft.LatticeStateMachine;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -8,6 +9,8 @@ import java.util.function.Predicate;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -16,6 +19,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.util.ProtoUtils;
 
 /// Customizes Ratis' gRPC transport in three ways. Log appenders push commit notifications to
 /// followers, incoming appends run one at a time in each group, and a candidate makes its own vote
@@ -25,7 +29,8 @@ import org.apache.ratis.server.leader.LogAppender;
 /// @param channels the connections to the peers, which are closed with the server
 /// @param votes makes this node's votes durable
 /// @param elections rejects votes that this node must not grant or request
-/// @param installing whether a group has fully received a snapshot that is not installed yet
+/// @param mayStand whether this node may stand for election in a group
+/// @param machines returns the state machine of a group
 /// @param forgottenAfter the timeout after which an append counts as dropped ([SerializedAppends])
 /// @param stored is called when more of a group's log is on disk
 record RatisTransport(
@@ -33,7 +38,8 @@ record RatisTransport(
         PeerChannels channels,
         StoredVotes votes,
         ElectionGuard elections,
-        Predicate<RaftGroupId> installing,
+        Predicate<RaftGroupId> mayStand,
+        Function<RaftGroupId, LatticeStateMachine> machines,
         Duration forgottenAfter,
         Consumer<RaftGroupId> stored) {
     private static final String PARAMETER = "lattice.transport";
@@ -41,6 +47,13 @@ record RatisTransport(
     /// Passes this transport to the factory that Ratis creates through [Type].
     void register(Parameters parameters) {
         parameters.put(PARAMETER, this, RatisTransport.class);
+    }
+
+    /// Lets the repair of a damaged store use the response to a leader's request.
+    private AppendEntriesReplyProto respond(
+            AppendEntriesRequestProto request, AppendEntriesReplyProto response) {
+        RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
+        return machines.apply(group).repair().respond(request, response);
     }
 
     /// The RPC type that selects this transport. Ratis loads it by its class name.
@@ -88,12 +101,14 @@ record RatisTransport(
                             SerializedAppends.before(
                                     server,
                                     transport.elections,
-                                    transport.installing,
+                                    group -> transport.machines.apply(group).isInstalling(),
+                                    transport::respond,
                                     transport.forgottenAfter,
                                     transport.stored,
                                     group -> transport.votes.sync(group.getUuid()))),
                     transport.votes,
                     transport.elections,
+                    transport.mayStand,
                     transport.channels);
         }
     }

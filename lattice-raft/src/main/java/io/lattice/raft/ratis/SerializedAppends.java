@@ -81,6 +81,7 @@ final class SerializedAppends {
     private final RaftServer server;
     private final ElectionGuard elections;
     private final Predicate<RaftGroupId> installing;
+    private final Responder responder;
     private final Duration forgottenAfter;
     private final Consumer<RaftGroupId> stored;
     private final Consumer<RaftGroupId> syncVote;
@@ -91,6 +92,14 @@ final class SerializedAppends {
 
     /// The queue of each group that is appending.
     private final Map<RaftGroupId, Turns> busy = new HashMap<>();
+
+    /// Has the last word on the response to a heartbeat, or to a request that begins with the log's first
+    /// entry. Must not block.
+    @FunctionalInterface
+    interface Responder {
+        AppendEntriesReplyProto respond(
+                AppendEntriesRequestProto request, AppendEntriesReplyProto response);
+    }
 
     /// Keeps event loops from waiting for the fsync of a group's term.
     private static final class Term {
@@ -120,6 +129,7 @@ final class SerializedAppends {
             RaftServer server,
             ElectionGuard elections,
             Predicate<RaftGroupId> installing,
+            Responder responder,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored,
             Consumer<RaftGroupId> syncVote) {
@@ -129,6 +139,7 @@ final class SerializedAppends {
         this.server = server;
         this.confirmations = new Confirmations(server, this::isAppending);
         this.installing = installing;
+        this.responder = responder;
         this.forgottenAfter = forgottenAfter;
     }
 
@@ -145,12 +156,13 @@ final class SerializedAppends {
             RaftServer server,
             ElectionGuard elections,
             Predicate<RaftGroupId> installing,
+            Responder responder,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored,
             Consumer<RaftGroupId> syncVote) {
         SerializedAppends turns =
                 new SerializedAppends(
-                        server, elections, installing, forgottenAfter, stored, syncVote);
+                        server, elections, installing, responder, forgottenAfter, stored, syncVote);
         return (RaftServer)
                 Proxy.newProxyInstance(
                         RaftServer.class.getClassLoader(),
@@ -186,7 +198,7 @@ final class SerializedAppends {
             return server.installSnapshot(request);
         }
         var machine = (LatticeStateMachine) server.getDivision(group).getStateMachine();
-        return machine.snapshotReceiver()
+        return machine.repair()
                 .receive(
                         request,
                         checked ->
@@ -248,6 +260,14 @@ final class SerializedAppends {
 
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
             throws IOException {
+        CompletableFuture<AppendEntriesReplyProto> reply = appendInTurn(request);
+        return request.getEntriesCount() == 0 || request.getEntries(0).getIndex() == 0
+                ? reply.thenApply(response -> responder.respond(request, response))
+                : reply;
+    }
+
+    private CompletableFuture<AppendEntriesReplyProto> appendInTurn(
+            AppendEntriesRequestProto request) throws IOException {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
         if (request.getEntriesCount() == 0) {
             return appendNow(group, request);

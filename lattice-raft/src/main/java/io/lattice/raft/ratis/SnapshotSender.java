@@ -60,6 +60,7 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
     private final long term;
     private final ClientCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call;
     private final FollowerHold hold;
+    private final boolean forRepair;
     private final String requestId = UUID.randomUUID().toString();
     private final Queue<InstallSnapshotReplyProto> responses = new ConcurrentLinkedQueue<>();
     private final AwaitForSignal event = new AwaitForSignal(requestId);
@@ -75,13 +76,17 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
     /// Prepares an attempt.
     ///
     /// @param term the term in which the appender's node leads
-    /// @param newest the last entry in the latest checkpoint (a local snapshot of the state)
+    /// @param newest the last entry in the latest checkpoint (a local snapshot of the state), or
+    ///     for a repair the entry that the checkpoint should reach
+    /// @param forRepair whether the follower has the log, and needs a store to which to apply it
     SnapshotSender(
             LogAppender appender,
             long term,
             ClientCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call,
             FollowerHold hold,
-            TermIndex newest) {
+            TermIndex newest,
+            boolean forRepair) {
+        this.forRepair = forRepair;
         this.appender = appender;
         this.term = term;
         this.call = call;
@@ -117,11 +122,20 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
 
     private void sendCheckpoint() throws IOException, InterruptedException {
         Listing partial = received;
-        SnapshotInfo checkpoint =
-                hold.keepCheckpoint(
-                        partial != null && logContinues(partial.checkpoint())
-                                ? partial.checkpoint()
-                                : null);
+        TermIndex begun =
+                partial != null
+                                && !partial.lengths().isEmpty()
+                                && logContinues(partial.checkpoint())
+                        ? partial.checkpoint()
+                        : null;
+        // A follower that repairs itself may have purged its own log up to a recent entry.
+        machine()
+                .verifier()
+                .prepareSending(
+                        forRepair && begun == null
+                                ? last.getIndex()
+                                : Math.max(0, appender.getRaftLog().getStartIndex() - 1));
+        SnapshotInfo checkpoint = hold.keepCheckpoint(begun);
         machine().verifier().requireSendable(checkpoint);
         last = checkpoint.getTermIndex();
         Map<String, Long> lengths = new HashMap<>();

@@ -29,6 +29,7 @@ final class SnapshotTransfers {
     private final FollowerChannels channels;
 
     private volatile @Nullable FutureTask<TermIndex> running;
+    private boolean forRepair;
     private long failedNanos = System.nanoTime() - SERIES_NANOS;
     private long pauseNanos;
 
@@ -46,15 +47,21 @@ final class SnapshotTransfers {
         return running != null;
     }
 
+    /// Returns whether an attempt is running whose follower takes no entries until it has ended.
+    boolean holdsEntries() {
+        return isRunning() && !forRepair;
+    }
+
     /// Begins an attempt unless there is a pause. The appender is woken when the attempt ends.
     ///
-    /// @param newest the last entry in the newest checkpoint
-    void begin(FollowerHold hold, TermIndex newest) throws IOException {
+    /// @param newest see [SnapshotSender]
+    /// @param repair whether the follower has the log, and needs the snapshot to repair its store
+    void begin(FollowerHold hold, TermIndex newest, boolean repair) throws IOException {
         if (System.nanoTime() - failedNanos < pauseNanos) {
             return;
         }
         Callable<TermIndex> attempt =
-                new SnapshotSender(appender, term, channels.snapshot(), hold, newest)::send;
+                new SnapshotSender(appender, term, channels.snapshot(), hold, newest, repair)::send;
         FutureTask<TermIndex> task =
                 new FutureTask<>(attempt) {
                     @Override
@@ -62,6 +69,7 @@ final class SnapshotTransfers {
                         appender.getEventAwaitForSignal().signal();
                     }
                 };
+        forRepair = repair;
         running = task;
         Thread.ofPlatform().name("lattice-snapshot-sender").daemon().start(task);
     }

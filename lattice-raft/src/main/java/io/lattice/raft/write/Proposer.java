@@ -12,6 +12,7 @@ import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
@@ -355,8 +356,19 @@ public final class Proposer {
     }
 
     /// Fails all registered proposals after a snapshot was installed, because the entries that it
-    /// skipped may have contained them.
+    /// skipped may have contained them. The same holds for this node's own entries in flight.
     public void snapshotInstalled() {
+        List<Runnable> abandoned = new ArrayList<>();
+        lock.lock();
+        try {
+            while (entries.isInFlight()) {
+                abandoned.add(Objects.requireNonNull(entries.giveUp(System.nanoTime(), 0)));
+            }
+            submitter.wake();
+        } finally {
+            lock.unlock();
+        }
+        abandoned.forEach(Runnable::run);
         failProposals(own -> true, ProposalFailure.LEADER_LOST);
     }
 

@@ -59,6 +59,7 @@ class SerializedAppendsTest {
                     server(),
                     new ElectionGuard((_, _, _) -> true),
                     _ -> installing,
+                    (_, response) -> response,
                     Duration.ofMinutes(1),
                     stored::add,
                     _ -> {});

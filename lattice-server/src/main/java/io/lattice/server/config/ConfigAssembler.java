@@ -307,7 +307,8 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_INTERVAL),
                         settings.getOrDefault(ConfigKeys.RAFT_CORRUPTION_CHECK_AT_START),
                         settings.getOrDefault(ConfigKeys.RAFT_COMPARE_HEALTH),
-                        avoidsLeadership()),
+                        avoidsLeadership(),
+                        settings.getOrDefault(ConfigKeys.RAFT_SELF_REPAIR)),
                 new Batching(
                         settings.getOrDefault(ConfigKeys.BATCHING_MAX_BYTES),
                         settings.getOrDefault(ConfigKeys.BATCHING_MAX_COMMANDS),

@@ -379,6 +379,9 @@ final class ConfigKeys {
     static final ConfigKey<Boolean> RAFT_AVOID_LEADERSHIP =
             ConfigKey.withDefault("raft.avoid_leadership", ValueType.bool(), false);
 
+    static final ConfigKey<Boolean> RAFT_SELF_REPAIR =
+            ConfigKey.withDefault("raft.self_repair", ValueType.bool(), true);
+
     static final ConfigKey<Integer> BATCHING_MAX_BYTES =
             ConfigKey.withDefault(
                     "batching.max_batch_bytes",
@@ -539,6 +542,7 @@ final class ConfigKeys {
                     RAFT_CORRUPTION_CHECK_AT_START,
                     RAFT_COMPARE_HEALTH,
                     RAFT_AVOID_LEADERSHIP,
+                    RAFT_SELF_REPAIR,
                     BATCHING_MAX_BYTES,
                     BATCHING_MAX_COMMANDS,
                     BATCHING_MAX_WAIT,

@@ -448,6 +448,7 @@ public record LatticeConfig(
     ///     serves
     /// @param compareHealth whether a node that is much worse than its peers stops leading and serving
     /// @param avoidLeadership whether this node leads only while no other healthy voter can
+    /// @param selfRepair whether a member replaces its damaged store with the leader's data
     public record Raft(
             Duration electionTimeoutMin,
             Duration electionTimeoutMax,
@@ -457,7 +458,8 @@ public record LatticeConfig(
             Duration corruptionCheckInterval,
             boolean corruptionCheckAtStart,
             boolean compareHealth,
-            boolean avoidLeadership) {
+            boolean avoidLeadership,
+            boolean selfRepair) {
         public Raft {
             ConfigKeys.RAFT_ELECTION_TIMEOUT_MIN.require(electionTimeoutMin);
             ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX.require(electionTimeoutMax);

@@ -100,6 +100,7 @@ final class OptionSettings {
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
                                 && !name.equals("LATTICE_RAFT_AVOID_LEADERSHIP")
                                 && !name.equals("LATTICE_RAFT_COMPARE_HEALTH")
+                                && !name.equals("LATTICE_RAFT_SELF_REPAIR")
                                 && !name.equals(CLIENT_CERTIFICATES)
                                 && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
         if (settings.containsKey("listeners.grpc.client_ca_path")) {

@@ -19,6 +19,7 @@ import io.lattice.proto.inspect.TenantReport;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.peer.NameRecord;
+import io.lattice.proto.peer.Sickness;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.health.GroupHealth;
@@ -292,7 +293,13 @@ final class NodeReports implements ViewExchange.Source {
                     .ifPresent(sickness ->
                             listed.setSicknessCause(
                                             sickness.getCause().name().toLowerCase(Locale.ROOT))
-                                    .setSickness(GroupHealth.describe(sickness)));
+                                    .setSickness(GroupHealth.describe(sickness))
+                                    .setRepair(
+                                            sickness.getRepair() == Sickness.Repair.NONE
+                                                    ? ""
+                                                    : sickness.getRepair()
+                                                            .name()
+                                                            .toLowerCase(Locale.ROOT)));
             Long lag = raft.metrics().lagEntries(member.raftId());
             // A member that has acknowledged nothing to this leader seems to lack the whole log.
             if (lag != null
@@ -300,6 +307,10 @@ final class NodeReports implements ViewExchange.Source {
                 listed.setLagEntries(lag);
             }
         }
+        raft.lastRepair()
+                .ifPresent(at ->
+                        report.setRepairedSeconds(
+                                Math.max(0, Duration.between(at, Instant.now()).toSeconds())));
         return report.setName(probe.group().name())
                 .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
                 .setTerm(raft.view().term())

@@ -149,6 +149,7 @@ final class StartSteps {
                                                 files.tables(),
                                                 config.limits().storeThreads()),
                                 config.raft().snapshotThresholdEntries(),
+                                config.raft().selfRepair(),
                                 (what, cause) -> ProcessHalt.halt(what, cause, config.paths())));
         if (config.raft().compareHealth()) {
             raft.monitorHealth(config.raft().avoidLeadership());

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// The Prometheus collector of a node's own metrics. It builds them on each scrape from one
@@ -233,19 +234,39 @@ final class NodeCollector extends Collector {
                 "relays_clients");
     }
 
-    /// Also names other nodes, because damage may end the process that has it.
     private static void damage(MetricFamilies families, NodeSnapshot snapshot) {
-        MetricFamilies.Family damaged =
+        countDamaged(
                 families.labelled(
                         "lattice_damaged_stores",
                         Type.GAUGE,
                         "The stores of this node or of a peer that are known to have a damaged file.",
-                        "member");
+                        "member"),
+                snapshot,
+                _ -> true);
+        countDamaged(
+                families.labelled(
+                        "lattice_stores_damaged_again",
+                        Type.GAUGE,
+                        "The damaged stores that are not repaired, because their last repair was less than a day earlier.",
+                        "member"),
+                snapshot,
+                repair -> repair == Sickness.Repair.REPEATED);
+        families.counter(
+                "lattice_store_repairs_total",
+                "The damaged stores that this process has replaced with the leader's data.",
+                Count.STORE_REPAIRS.sum());
+    }
+
+    /// Also names other nodes, because damage may end the process that has it.
+    private static void countDamaged(
+            MetricFamilies.Family family, NodeSnapshot snapshot, Predicate<Sickness.Repair> which) {
         Map<String, Integer> stores = new TreeMap<>(Map.of(snapshot.identity().nodeId(), 0));
         for (NodeSnapshot.Group group : snapshot.groups()) {
-            group.damagedNodes().forEach(node -> stores.merge(node, 1, Integer::sum));
+            group.damagedNodes()
+                    .forEach((node, repair) ->
+                            stores.merge(node, which.test(repair) ? 1 : 0, Integer::sum));
         }
-        stores.forEach((node, count) -> damaged.add(count, node));
+        stores.forEach((node, count) -> family.add(count, node));
     }
 
     private static void tenants(MetricFamilies families, NodeSnapshot snapshot) {

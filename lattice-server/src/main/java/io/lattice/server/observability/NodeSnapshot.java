@@ -45,13 +45,14 @@ public record NodeSnapshot(
     /// @param durability the mode that determines when writes are acknowledged: "quorum", "sync" or
     ///     "async"
     /// @param sickness null if this node's member is healthy
-    /// @param damagedNodes the nodes whose stores of this group are known to be damaged
+    /// @param damagedNodes the nodes whose stores of this group are known to be damaged, and what
+    ///     each does about that
     public record Group(
             String name,
             Consensus consensus,
             String durability,
             @Nullable Sickness sickness,
-            List<String> damagedNodes) {}
+            Map<String, Sickness.Repair> damagedNodes) {}
 
     /// Returns the Raft state of the only group, or an aggregate of several groups. The aggregate
     /// has a leader only if every group has one, and is a listener (non-voting replica) only if the

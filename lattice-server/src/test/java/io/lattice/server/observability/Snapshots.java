@@ -78,7 +78,7 @@ final class Snapshots {
                                                         "n2", "h2:2380", List.of(), true, 7L))),
                                 "sync",
                                 null,
-                                List.of())),
+                                Map.of())),
                 new NodeSnapshot.ControlPlane(CacheState.STALE, 12.5, 9, "sha256:00", true),
                 new NodeSnapshot.Storage(
                         2048, 1024, new QuotaSize(2048, 1024), 0, new Operations(5, 3, 1)),

@@ -24,6 +24,9 @@ public enum Count {
     PUT_BYTES,
     STORE_SNAPSHOTS_OPENED,
     STORE_SNAPSHOTS_FREED,
+    /// Damaged stores that were replaced.
+    STORE_REPAIRS,
+
     SLOW_APPLIES,
     SLOW_READ_INDEXES,
     FAILED_READ_INDEXES,

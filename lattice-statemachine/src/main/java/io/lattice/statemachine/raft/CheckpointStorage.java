@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 ///     tmp/                          a checkpoint being made, and a [PartialSnapshot]
 ///     committed                     the [CommitMark]
 ///     damaged                       the marker of [StoreDamage]
+///     repair/, repaired/            the [RepairRecord]
 ///
 /// Ratis replaces the whole `snapshots` folder by a rename when it installs a leader's snapshot, so
 /// no live data is kept there. The description of the latest checkpoint is cached in memory,
@@ -182,8 +183,8 @@ final class CheckpointStorage implements StateMachineStorage {
         deleteReplacedSnapshots();
         FileTrees.delete(databaseNew());
         if (FileTrees.exists(databaseOld()) && !FileTrees.exists(database())) {
-            // The process died between the two renames of replaceDatabase. The checkpoint still
-            // exists and will be installed again.
+            // The process died between the two renames of adoptNewDatabase. The snapshot will be
+            // installed again, or the repair repeated.
             Files.move(databaseOld(), database());
         }
         FileTrees.delete(databaseOld());
@@ -214,6 +215,22 @@ final class CheckpointStorage implements StateMachineStorage {
     /// Returns the newest complete checkpoint on disk.
     Optional<Checkpoint> newest() throws IOException {
         return list().stream().max(Comparator.comparingLong(c -> c.position().index()));
+    }
+
+    /// Returns the index of the last entry in the newest checkpoint on disk, or -1.
+    long newestIndex() throws IOException {
+        return newest().map(checkpoint -> checkpoint.position().index()).orElse(-1L);
+    }
+
+    /// Creates the folders for checkpoints again, in case somebody has deleted them.
+    void createFolders() throws IOException {
+        FileTrees.createDirectories(snapshots());
+        FileTrees.createDirectories(tmp());
+    }
+
+    /// Returns the size of the live database's tables.
+    long databaseBytes() throws IOException {
+        return total(tables(database()));
     }
 
     private List<Checkpoint> list() throws IOException {
@@ -349,23 +366,35 @@ final class CheckpointStorage implements StateMachineStorage {
         FileTrees.syncAll(checkpoint.path());
         FileTrees.sync(snapshots());
         FileTrees.sync(root);
-        FileTrees.delete(databaseNew());
+        var _ = beginNewDatabase(checkpoint);
+        adoptNewDatabase();
+        latest = describe(checkpoint);
+    }
+
+    /// Creates the database that is to replace the live one, and returns its folder.
+    ///
+    /// @param content the checkpoint to copy, or null to leave the folder empty
+    Path beginNewDatabase(@Nullable Checkpoint content) throws IOException {
+        discardNewDatabase();
         Files.createDirectory(databaseNew());
-        try (Stream<Path> files = Files.list(checkpoint.path())) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                String name = file.getFileName().toString();
-                if (name.endsWith(DIGEST_SUFFIX)) {
-                    continue;
-                }
-                Path target = databaseNew().resolve(name);
-                if (Checkpoint.isImmutable(file)) {
-                    // Never written again: one copy on disk serves both.
-                    Files.createLink(target, file);
-                } else {
-                    Files.copy(file, target);
-                }
+        for (Path file : content == null ? List.<Path>of() : content.files()) {
+            Path target = databaseNew().resolve(file.getFileName());
+            if (Checkpoint.isImmutable(file)) {
+                // Never written again: one copy on disk serves both.
+                Files.createLink(target, file);
+            } else {
+                Files.copy(file, target);
             }
         }
+        return databaseNew();
+    }
+
+    void discardNewDatabase() throws IOException {
+        FileTrees.delete(databaseNew());
+    }
+
+    /// Replaces the live database by the one from [#beginNewDatabase]. Both must be closed.
+    void adoptNewDatabase() throws IOException {
         FileTrees.syncAll(databaseNew());
         FileTrees.delete(databaseOld());
         if (FileTrees.exists(database())) {
@@ -374,17 +403,12 @@ final class CheckpointStorage implements StateMachineStorage {
         Files.move(databaseNew(), database());
         FileTrees.sync(root);
         FileTrees.delete(databaseOld());
-        latest = describe(checkpoint);
     }
 
     private static SnapshotInfo describe(Checkpoint checkpoint) {
         List<FileInfo> files = new ArrayList<>();
-        try (Stream<Path> entries = Files.list(checkpoint.path())) {
-            for (Path file : (Iterable<Path>) entries::iterator) {
-                if (!file.getFileName().toString().endsWith(DIGEST_SUFFIX)) {
-                    files.add(new FileInfo(file, null));
-                }
-            }
+        try {
+            checkpoint.files().forEach(file -> files.add(new FileInfo(file, null)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -406,6 +430,13 @@ final class CheckpointStorage implements StateMachineStorage {
         static Checkpoint in(Path folder, TermIndex last) {
             LogPosition position = new LogPosition(last.getTerm(), last.getIndex());
             return new Checkpoint(folder.resolve(name(position)), position);
+        }
+
+        /// Returns the files of the database.
+        List<Path> files() throws IOException {
+            try (Stream<Path> entries = Files.list(path)) {
+                return entries.filter(file -> !file.toString().endsWith(DIGEST_SUFFIX)).toList();
+            }
         }
 
         /// Verifies the checksums of all files, and that they hold the state that the name promises.

@@ -7,6 +7,7 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.metrics.Activity;
+import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -162,7 +163,8 @@ final class Checkpointer {
         }
     }
 
-    private long checkpointed() {
+    /// Returns the index of the newest checkpoint that was made or received, or -1.
+    long checkpointed() {
         var latest = storage.getLatestSnapshot();
         return latest == null ? -1 : latest.getIndex();
     }
@@ -196,6 +198,11 @@ final class Checkpointer {
         Path scratch = storage.scratch("checkpoint");
         try (Activity.Run run = Activity.CHECKPOINT.begin()) {
             LogPosition position = store.checkpoint(scratch);
+            if (position.index() < 0) {
+                // No command has been applied yet, so there is no state to name.
+                FileTrees.delete(scratch);
+                return;
+            }
             try (Activity.Run sync = Activity.CHECKPOINT_SYNC.begin()) {
                 storage.publish(scratch, position);
                 sync.succeed();
@@ -208,32 +215,50 @@ final class Checkpointer {
     /// Waits until a checkpoint exists that leaves few entries to replay. Ratis sends the newest
     /// checkpoint to a joining member.
     void readyForNewcomer(StateStore store) throws IOException {
+        ensure(store, store.applied().index() - ENTRIES_FOR_NEWCOMER_MAX);
+    }
+
+    /// Makes a checkpoint and waits for it, unless one on disk already reaches an entry.
+    void ensure(StateStore store, long index) throws IOException {
         try {
             // The caller may be a virtual thread, which would pin its carrier thread.
             thread.submit(
                             () -> {
-                                renewForNewcomer(store);
+                                makeUnlessReached(store, index);
                                 return null;
                             })
                     .get();
-        } catch (ExecutionException e) {
-            throw new IOException("no checkpoint could be made", e.getCause());
+        } catch (ExecutionException | RejectedExecutionException e) {
+            throw new IOException("no checkpoint could be made: " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while a checkpoint is made", e);
         }
     }
 
-    private void renewForNewcomer(StateStore store) throws IOException {
+    private void makeUnlessReached(StateStore store, long index) throws IOException {
         database.lock();
         try {
-            if (owner.isInForce(store)
-                    && store.applied().index() - checkpointed() > ENTRIES_FOR_NEWCOMER_MAX) {
+            if (owner.isInForce(store) && storage.newestIndex() < index) {
+                storage.createFolders();
                 checkpoint(store);
             }
         } finally {
             database.unlock();
         }
+    }
+
+    /// Replaces all checkpoints by a new one, on the calling thread. Must not run concurrently with a
+    /// background one.
+    void supersedeAll(StateStore store) throws IOException {
+        CheckpointStorage.Checkpoint newest = storage.newest().orElse(null);
+        if (newest == null) {
+            checkpoint(store);
+        } else {
+            Path scratch = storage.scratch("checkpoint");
+            storage.replace(newest, scratch, store.checkpoint(scratch));
+        }
+        storage.deleteAllButNewest();
     }
 
     /// Creates a checkpoint on the calling thread and deletes all others, because they keep files
@@ -280,8 +305,7 @@ final class Checkpointer {
         long held =
                 storage.holds().stream()
                         .mapToLong(FollowerHold::firstEntry)
-                        .min()
-                        .orElse(FollowerHold.NONE);
+                        .reduce(storage.receiver().firstEntryNeeded(), Math::min);
         long expendable =
                 Math.min(
                         bounds.expendable(owner.segments(), last, store.sizeBytes(), held),

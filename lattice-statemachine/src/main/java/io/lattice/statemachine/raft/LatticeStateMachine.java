@@ -8,10 +8,10 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
@@ -22,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -34,11 +33,13 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.SnapshotInstallation;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.AppliedEntries;
 import org.apache.ratis.server.storage.DiskFailure.PlacingException;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -55,7 +56,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// Entries are applied synchronously on the apply thread (Ratis' updater thread). Any failure there
 /// terminates the process through [ApplyListener#failed]. Otherwise Ratis would log the failure and
-/// continue, and the replicas would diverge.
+/// continue, and the replicas would diverge. The exception is a damaged file. The member then skips
+/// all entries until [StoreRepair] has replaced its store, and Ratis replays what that store lacks.
 ///
 /// The database has no write-ahead log of its own. After a crash it is at its last flush, and Ratis
 /// replays the remaining entries.
@@ -69,8 +71,6 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     private final Path dataDirectory;
     private final CheckpointStorage storage;
-    private final StoreOptions storeOptions;
-    private final SweepLimits sweepLimits;
     private final LogExtent log;
     private final ApplyListener listener;
     private final WatchHub watches = new WatchHub();
@@ -78,18 +78,25 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private final Checkpointer checkpointer;
     private final StoreDamage damage;
     private final StoreVerifier verifier;
-    private volatile @Nullable StateStore store;
+    private final RepairRecord repairs;
+    private final StoreRebuild rebuild;
+    private final StoreRepair repair;
+    private final LiveStore live;
     private final GivenTokens tokens;
     private volatile ResponseHeaders headers = ResponseHeaders.REVISION_ONLY;
 
-    /// The keyspaces (per-tenant state) of the previous store, for use while no store is open.
-    private volatile Keyspaces lastKeyspaces = Keyspaces.NONE;
-
     private volatile CheckedConsumer<RaftStorage, IOException> storageCheck = _ -> {};
     private volatile boolean closing;
+    private volatile boolean released;
     private volatile boolean installing;
 
-    /// Null before [#initialize], and if the file cannot be mapped.
+    /// Whether the store is to be replaced by a rebuilt one, and not by a snapshot in Ratis' folder.
+    private volatile boolean rebuilt;
+
+    /// Whether the newest committed configuration has a voter other than this member.
+    private volatile boolean hasOtherVoters;
+
+    /// Null before [#initialize], and if the file cannot be used.
     private volatile @Nullable CommitMark committed;
 
     /// Null before [#initialize].
@@ -100,13 +107,15 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// @param dataDirectory the directory of the database and the checkpoints
     /// @param bounds the retention limits of the Raft log
     /// @param log the extent of the Raft log when the process started
+    /// @param selfRepair whether a damaged store is replaced with the leader's data
     public LatticeStateMachine(
             Path dataDirectory,
             StoreOptions storeOptions,
             LogBounds bounds,
             LogExtent log,
+            boolean selfRepair,
             ApplyListener listener) {
-        this(dataDirectory, storeOptions, SweepLimits.DEFAULT, bounds, log, listener);
+        this(dataDirectory, storeOptions, SweepLimits.DEFAULT, bounds, log, selfRepair, listener);
     }
 
     /// Creates a state machine with custom limits for sweeps (large deletions that are written
@@ -117,39 +126,48 @@ public final class LatticeStateMachine extends BaseStateMachine {
             SweepLimits sweepLimits,
             LogBounds bounds,
             LogExtent log,
+            boolean selfRepair,
             ApplyListener listener) {
         this.dataDirectory = dataDirectory;
-        this.storage = new CheckpointStorage(dataDirectory);
-        this.storeOptions = storeOptions;
-        this.sweepLimits = sweepLimits;
-        this.checkpointer = new Checkpointer(storage, bounds, new Saved());
-        this.damage = new StoreDamage(storage.damageMarker(), listener);
-        this.verifier = new StoreVerifier(this::store, storage, checkpointer, damage);
         this.log = log;
-        this.tokens = new GivenTokens(log);
         this.listener = listener;
+        this.tokens = new GivenTokens(log);
+        this.storage = new CheckpointStorage(dataDirectory);
+        this.checkpointer = new Checkpointer(storage, bounds, new Saved());
+        this.repairs = new RepairRecord(dataDirectory);
+        this.damage = new StoreDamage(storage.damageMarker(), repairs, listener);
+        this.live =
+                new LiveStore(
+                        storage,
+                        checkpointer,
+                        damage,
+                        () -> openDatabase(storeOptions, sweepLimits));
+        this.verifier = new StoreVerifier(live::get, storage, checkpointer, damage);
+        this.rebuild = new StoreRebuild(storage, storeOptions, sweepLimits, () -> released);
+        this.repair =
+                new StoreRepair(
+                        selfRepair, damage, repairs, storage.receiver(), new Repaired(), listener);
+        storage.receiver().keepWhile(repair::isWanted);
     }
 
     /// Returns the index of the last entry in the newest complete checkpoint below a data
     /// directory, or -1 if there is none. Log entries up to that index are not needed for recovery.
     public static long checkpointIndex(Path dataDirectory) throws IOException {
-        return new CheckpointStorage(dataDirectory)
-                .newest()
-                .map(checkpoint -> checkpoint.position().index())
-                .orElse(-1L);
+        return new CheckpointStorage(dataDirectory).newestIndex();
     }
 
     /// Returns the store to read from. Installing a snapshot replaces the store, so call this
     /// method for each read.
     ///
-    /// @throws StoreUnavailableException before [#initialize] and while a snapshot is being
-    ///     installed
+    /// @throws StoreUnavailableException before [#initialize], while a snapshot is being installed,
+    ///     and until a store that could not be opened has been repaired
     public StateStore store() {
-        StateStore current = store;
-        if (current == null) {
-            throw new StoreUnavailableException("a snapshot is being installed");
-        }
-        return current;
+        return live.get();
+    }
+
+    /// Returns whether [#store()] would return a store now.
+    public boolean hasStore() {
+        return live.find() != null;
     }
 
     /// Frees the disk space of the deleted and compacted data of a keyspace (one tenant's key-value
@@ -159,6 +177,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     public void reclaim(int keyspace) throws IOException {
         StateStore current = store();
         try (Activity.Run run = Activity.DEFRAGMENTATION.begin()) {
+            repairs.deleteSample();
             current.flush();
             current.requireRoomToReclaim(keyspace);
             current.reclaim(keyspace);
@@ -173,7 +192,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         checkpointer.readyForNewcomer(store());
     }
 
-    /// Returns the verifier of this member's files, which also knows whether they are damaged.
+    /// Returns the verifier of this member's files.
     public StoreVerifier verifier() {
         return verifier;
     }
@@ -183,9 +202,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
         return checkpointer.newHold();
     }
 
-    /// Returns the receiver that stores the snapshots that leaders send to this node.
-    public SnapshotReceiver snapshotReceiver() {
-        return storage.receiver();
+    /// Returns the repair of this member's store. It knows whether the store is damaged, and takes the
+    /// snapshots that leaders send.
+    public StoreRepair repair() {
+        return repair;
     }
 
     /// Returns the hub that distributes applied changes to watchers. The hub stays the same when
@@ -209,14 +229,13 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Returns the feature level that all members support, or 0 while a snapshot is being
     /// installed.
     public int featureLevel() {
-        StateStore current = store;
+        StateStore current = live.find();
         return current == null ? 0 : current.featureLevel();
     }
 
     /// Returns the latest state of a keyspace, even while a snapshot is being installed.
     public Keyspace keyspace(int id) {
-        StateStore current = store;
-        return (current == null ? lastKeyspaces : current.keyspaces()).get(id);
+        return live.keyspaces().get(id);
     }
 
     /// Sets the listener that receives subsequent auth token events. See [GivenTokens].
@@ -253,18 +272,53 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     private void open(RaftStorage raftStorage) throws IOException {
         storageCheck.accept(raftStorage);
+        Path current = raftStorage.getStorageDir().getCurrentDir().toPath();
+        segments = current;
+        readVoters();
+        repairs.load();
         storage.discardUnfinished();
         getLifeCycle().startAndTransition(this::openStore, IOException.class);
         requireNoGap();
-        storage.receiver().discardOvertaken(applied().index());
-        Path current = raftStorage.getStorageDir().getCurrentDir().toPath();
-        segments = current;
+        storage.receiver().discardOvertaken(appliedIndex());
         dropOutrunLog(current);
-        committed = CommitMark.open(storage.commitMark(), Math.max(log.last(), applied().index()));
+        committed = CommitMark.open(storage.commitMark(), Math.max(log.last(), appliedIndex()));
     }
 
-    private LogPosition applied() {
-        return store().applied();
+    /// Opens the store. If damage prevents that and can be repaired, the member runs without a store.
+    private void openStore() throws IOException {
+        try {
+            live.open();
+        } catch (DamagedFileException e) {
+            damage.fail("the store can't be opened", e);
+            live.close();
+            if (!repair.isWanted() || log.first() > checkpointer.checkpointed() + 1) {
+                throw e;
+            }
+        }
+        resumeAtCheckpoint();
+    }
+
+    /// Sets the applied position to that of the newest checkpoint, from which Ratis replays.
+    private void resumeAtCheckpoint() {
+        SnapshotInfo newest = storage.getLatestSnapshot();
+        setLastAppliedTermIndex(newest == null ? TermIndex.INITIAL_VALUE : newest.getTermIndex());
+    }
+
+    private long appliedIndex() {
+        return getLastAppliedTermIndex().getIndex();
+    }
+
+    private void readVoters() throws IOException {
+        LogEntryProto stored = configuration().read();
+        if (stored != null) {
+            noteVoters(stored.getConfigurationEntry());
+        }
+    }
+
+    private void noteVoters(RaftConfigurationProto configuration) {
+        hasOtherVoters =
+                configuration.getPeersList().stream()
+                        .anyMatch(peer -> !peer.getId().equals(getId().toByteString()));
     }
 
     /// Returns the commit index that this node knew when its previous process ended, or -1 if it is
@@ -284,7 +338,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Throws if the log starts later than the entry after the applied one, which means that
     /// entries were lost.
     private void requireNoGap() throws IOException {
-        long applied = applied().index();
+        long applied = appliedIndex();
         if (!log.isEmpty() && applied + 1 < log.first()) {
             throw new IOException(
                     "the Raft log begins at entry %d, but the state in %s ends at entry %d: entries between are missing; empty this node's data and log directories, and it rejoins with the other nodes' copy"
@@ -299,7 +353,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// purged the log that it covers. It also happens if the state was flushed with entries that
     /// the log had not fsynced. Those entries are committed and in the state, so nothing is lost.
     private void dropOutrunLog(Path current) throws IOException {
-        long applied = applied().index();
+        long applied = appliedIndex();
         if (log.isEmpty() || log.last() >= applied) {
             return;
         }
@@ -314,9 +368,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
         FileTrees.sync(current);
     }
 
-    /// Prepares to install a leader's snapshot, which is complete and fsynced. Ratis next moves it
-    /// into place and purges the log that it covers, possibly before [#reinitialize] runs. The
-    /// apply thread may still apply entries meanwhile, so the store stays open.
+    /// Prepares to install a leader's snapshot or a rebuilt store, which is complete. Ratis next moves
+    /// a snapshot into place and purges the log that it covers, possibly before [#reinitialize] runs.
+    /// The apply thread may still apply entries meanwhile, so the store stays open.
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
@@ -329,32 +383,29 @@ public final class LatticeStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
-    /// Reopens the store from a leader's snapshot. Runs on the apply thread after Ratis has
-    /// replaced the snapshots folder with that snapshot.
+    /// Replaces the store by a leader's snapshot or a rebuilt store. Runs on the apply thread after
+    /// [#pause].
     @Override
     public void reinitialize() throws IOException {
         LOG.info("installing a snapshot that the leader sent");
+        boolean fromRebuild = rebuilt;
+        rebuilt = false;
         // A checkpoint that is being made reads the database that is about to be closed.
         checkpointer.hold();
         try (Activity.Run run = Activity.SNAPSHOT_INSTALL.begin()) {
             configuration().takeReceived(dataDirectory);
-            StateStore old = store;
-            if (old != null) {
-                lastKeyspaces = old.keyspaces();
-            }
-            store = null;
-            if (old != null) {
-                old.close();
-            }
-            getLifeCycle().startAndTransition(this::openStore, IOException.class);
+            readVoters();
+            getLifeCycle().startAndTransition(() -> live.replace(fromRebuild), IOException.class);
             run.succeed();
         } catch (IOException | RuntimeException e) {
-            damage.fail("a snapshot that the leader sent can't be opened", e);
+            listener.failed("a snapshot that the leader sent can't be opened", e);
             throw e;
         } finally {
             checkpointer.release();
         }
-        LogPosition position = applied();
+        repair.reset();
+        resumeAtCheckpoint();
+        LogPosition position = store().applied();
         noteCommitted(position);
         LOG.info("installed the snapshot at {}", position);
         listener.snapshotInstalled(position);
@@ -374,6 +425,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto changed) {
+        noteVoters(changed);
         try {
             configuration()
                     .store(
@@ -387,7 +439,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
     }
 
-    private StateStore openDatabase() {
+    private StateStore openDatabase(StoreOptions storeOptions, SweepLimits sweepLimits) {
         StateStore opened =
                 StateStore.open(
                         storage.database(),
@@ -398,37 +450,6 @@ public final class LatticeStateMachine extends BaseStateMachine {
                         tokens);
         opened.reportFailuresTo(damage::report);
         return opened;
-    }
-
-    private void openStore() throws IOException {
-        storage.recover();
-        Optional<CheckpointStorage.Checkpoint> newest = storage.newest();
-        StateStore opened = openDatabase();
-        if (newest.isPresent() && newest.get().position().index() > opened.applied().index()) {
-            // This is a received snapshot: either the one being installed, or one that the previous
-            // process did not finish installing.
-            opened.close();
-            if (!installing) {
-                // The receiver's verification may be long ago.
-                newest.get().verify();
-            }
-            storage.replaceDatabase(newest.get());
-            opened = openDatabase();
-        }
-        if (damage.isMarked() && verifier.isIntact(opened, _ -> {})) {
-            damage.clear();
-        }
-        LogPosition applied = opened.applied();
-        if (applied.index() >= 0
-                && (newest.isEmpty() || newest.get().position().index() < applied.index())) {
-            // Ratis replays from the latest snapshot, so that must match the database's position.
-            checkpointer.checkpoint(opened);
-        }
-        setLastAppliedTermIndex(
-                applied.index() < 0
-                        ? TermIndex.INITIAL_VALUE
-                        : TermIndex.valueOf(applied.term(), applied.index()));
-        store = opened;
     }
 
     @Override
@@ -452,7 +473,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             throws IOException {
         if (transaction.getStateMachineContext() instanceof BatchMessage message) {
             // Under Ratis' locks, and so the term in which the entry will stand.
-            long term = getServer().join().getDivision(getGroupId()).getInfo().getCurrentTerm();
+            long term = division().getInfo().getCurrentTerm();
             if (!message.beginAppend(term)) {
                 // Ratis keeps the permit of what is refused here for as long as this node leads.
                 boolean leaderShouldStepDown = false;
@@ -469,11 +490,15 @@ public final class LatticeStateMachine extends BaseStateMachine {
         try {
             LogEntryProto entry = transaction.getLogEntry();
             LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
+            noteCommitted(position);
+            if (damage.isStalled()) {
+                releaseCached(entry);
+                return APPLIED;
+            }
             CommandBatch batch =
                     transaction.getStateMachineContext() instanceof BatchMessage submitted
                             ? submitted.batch()
                             : CommandCodec.decode(entry.getStateMachineLogEntry().getLogData());
-            noteCommitted(position);
             listener.committed(position, batch);
             tokens.begin(position.index());
             StateStore current = store();
@@ -489,7 +514,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             return APPLIED;
         } catch (IOException | RuntimeException | Error e) {
             damage.fail("a committed log entry can't be applied", e);
-            return CompletableFuture.failedFuture(e);
+            return damage.isStalled() ? APPLIED : CompletableFuture.failedFuture(e);
         }
     }
 
@@ -498,10 +523,16 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
         LogPosition position = new LogPosition(term, index);
         noteCommitted(position);
+        if (damage.isStalled()) {
+            return;
+        }
         try {
             store().advance(position);
         } catch (RuntimeException e) {
             damage.fail("a committed log entry can't be passed over", e);
+            if (damage.isStalled()) {
+                return;
+            }
             throw e;
         }
         updateLastAppliedTermIndex(term, index);
@@ -517,14 +548,49 @@ public final class LatticeStateMachine extends BaseStateMachine {
     }
 
     private RaftLog raftLog() throws IOException {
-        return getServer().join().getDivision(getGroupId()).getRaftLog();
+        return division().getRaftLog();
+    }
+
+    private RaftServer.Division division() throws IOException {
+        return getServer().join().getDivision(getGroupId());
+    }
+
+    /// Gives the repair access to this state machine.
+    private final class Repaired implements StoreRepair.Member {
+        @Override
+        public boolean hasOtherVoters() {
+            return hasOtherVoters;
+        }
+
+        @Override
+        public boolean isInstalling() {
+            return installing;
+        }
+
+        @Override
+        public RaftLog log() throws IOException {
+            return raftLog();
+        }
+
+        @Override
+        public void rebuild(CheckpointStorage.@Nullable Checkpoint base) throws IOException {
+            try {
+                rebuild.build(base, raftLog());
+                rebuilt = true;
+                SnapshotInstallation.reload(division());
+            } catch (IOException | RuntimeException e) {
+                rebuilt = false;
+                storage.discardNewDatabase();
+                throw e;
+            }
+        }
     }
 
     /// Gives the checkpointer access to this state machine.
     private final class Saved implements Checkpointer.Owner {
         @Override
         public boolean isInForce(StateStore saved) {
-            return !installing && saved == store;
+            return !installing && saved == live.find();
         }
 
         @Override
@@ -601,12 +667,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
     }
 
     private void release() {
+        released = true;
+        repair.close();
         checkpointer.close();
-        StateStore current = store;
-        store = null;
-        if (current != null) {
-            current.close();
-        }
+        live.close();
         CommitMark mark = committed;
         committed = null;
         if (mark != null) {

@@ -75,10 +75,14 @@ public final class OfflineState {
     public record Replayed(LogPosition end, Keyspaces keyspaces) {}
 
     /// Copies a folder, if it exists. The copy has symbolic links to RocksDB's tables, which never change.
+    /// It omits the evidence of a repair, which may be unreadable.
     public static void shadow(Path source, Path target) throws IOException {
         Files.createDirectories(target);
         for (Path entry : FileTrees.list(source)) {
             Path copy = target.resolve(entry.getFileName());
+            if (entry.endsWith(RepairRecord.PENDING) || entry.endsWith(RepairRecord.COMPLETE)) {
+                continue;
+            }
             if (FileTrees.isDirectory(entry)) {
                 shadow(entry, copy);
             } else if (CheckpointStorage.Checkpoint.isImmutable(entry)) {
@@ -103,7 +107,8 @@ public final class OfflineState {
         return opened;
     }
 
-    private static void apply(StateStore store, LogEntryProto entry) {
+    /// Applies an entry without notifying anybody, unless the store has it already.
+    static void apply(StateStore store, LogEntryProto entry) {
         long next = store.applied().index() + 1;
         if (entry.getIndex() < next) {
             return;

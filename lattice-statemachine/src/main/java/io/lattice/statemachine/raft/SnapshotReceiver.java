@@ -5,10 +5,13 @@ import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -41,6 +44,8 @@ public final class SnapshotReceiver {
     /// Written under the lock.
     private volatile @Nullable PartialSnapshot partial;
 
+    private volatile BooleanSupplier repairing = () -> false;
+
     // The transfer in progress, guarded by the lock.
     private String requestId = "";
     private int nextRequest;
@@ -69,10 +74,41 @@ public final class SnapshotReceiver {
         partial = PartialSnapshot.recover(tmp);
     }
 
+    /// Keeps a partial snapshot that the log has passed, for as long as a repair needs it.
+    void keepWhile(BooleanSupplier repairWanted) {
+        repairing = repairWanted;
+    }
+
     /// Returns whether a partial snapshot exists that is obsolete at the given applied index.
     boolean isOvertakenBy(long applied) {
         PartialSnapshot current = partial;
-        return current != null && current.checkpoint().getIndex() <= applied;
+        return current != null
+                && current.checkpoint().getIndex() <= applied
+                && !repairing.getAsBoolean();
+    }
+
+    /// Returns the first log entry that a repair will apply to the partial snapshot, or
+    /// [FollowerHold#NONE].
+    long firstEntryNeeded() {
+        PartialSnapshot current = partial;
+        return current != null && repairing.getAsBoolean()
+                ? current.checkpoint().getIndex() + 1
+                : FollowerHold.NONE;
+    }
+
+    /// Returns the verified snapshot. Only the [Installer] of a transfer's last request may call this.
+    Checkpoint received() {
+        return Objects.requireNonNull(partial).content();
+    }
+
+    /// Deletes the partial snapshot, so that the next transfer begins with another checkpoint.
+    void abandon() throws IOException {
+        lock.lock();
+        try {
+            discard();
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Deletes the partial snapshot if log replication has brought the state up to it.
@@ -134,7 +170,7 @@ public final class SnapshotReceiver {
                                             .build());
                     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
                         endTransfer(true);
-                        // Ratis has moved the folder away.
+                        // Ratis has moved the folder away, or a repair has linked its files.
                         discard();
                     }
                 } else if (chunk.getRequestIndex() == 0) {
@@ -222,6 +258,7 @@ public final class SnapshotReceiver {
         if (chosen != null) {
             target = target.continueAs(chosen);
             partial = target;
+            requireRoom(chosen.bytes() - target.listing().bytes());
         }
         for (FileChunkProto file : chunk.getFileChunksList()) {
             target.write(file);
@@ -229,6 +266,15 @@ public final class SnapshotReceiver {
         // Incremented last, so that after a failure the rest of this transfer is out of order.
         nextRequest++;
         return target;
+    }
+
+    private void requireRoom(long missingBytes) throws IOException {
+        try {
+            NoRoomException.require(tmp, missingBytes, "the leader's checkpoint");
+        } catch (NoRoomException e) {
+            discard();
+            throw e;
+        }
     }
 
     /// Starts a transfer, keeping the partial snapshot if the transfer can resume it. Files from

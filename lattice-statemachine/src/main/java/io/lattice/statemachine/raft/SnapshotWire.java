@@ -10,6 +10,7 @@ import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -29,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 /// The leader starts each file at the offset where the follower's copy ends. A [Listing] travels in
 /// a protobuf field that Ratis does not know. A node that speaks only Ratis' protocol therefore
 /// ignores it, and receives or sends whole files.
+///
+/// A follower whose store is damaged asks for a snapshot by rejecting a heartbeat as if its log were
+/// empty, which every leader understands. Another such field says that its log is intact. A leader that
+/// knows this field keeps sending entries during the transfer.
 public final class SnapshotWire {
     /// The size of a chunk. It is less than half of the garbage collector's smallest region, so
     /// that a chunk is not a humongous object.
@@ -36,7 +41,31 @@ public final class SnapshotWire {
 
     private static final int LISTING_FIELD = 1000;
 
+    private static final int REPAIR_FIELD = 1001;
+
     private SnapshotWire() {}
+
+    /// Turns the response to a heartbeat into a request for a snapshot.
+    static AppendEntriesReplyProto askForRepair(AppendEntriesReplyProto response) {
+        return response.toBuilder()
+                .setServerReply(response.getServerReply().toBuilder().setSuccess(false))
+                .setResult(AppendEntriesReplyProto.AppendResult.INCONSISTENCY)
+                .setNextIndex(0)
+                .setFollowerCommit(-1)
+                .setMatchIndex(-1)
+                .setUnknownFields(
+                        UnknownFieldSet.newBuilder()
+                                .addField(
+                                        REPAIR_FIELD,
+                                        UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                                .build())
+                .build();
+    }
+
+    /// Returns whether a rejection only asks for a snapshot with which to repair a store.
+    public static boolean asksForRepair(AppendEntriesReplyProto response) {
+        return response.getUnknownFields().hasField(REPAIR_FIELD);
+    }
 
     /// A list of a checkpoint's files with their lengths, exchanged to resume a transfer.
     ///
@@ -55,6 +84,11 @@ public final class SnapshotWire {
             listing.getFileChunksList()
                     .forEach(file -> lengths.put(file.getFilename(), file.getOffset()));
             return new Listing(TermIndex.valueOf(listing.getTermIndex()), lengths);
+        }
+
+        /// Returns the sum of the lengths.
+        public long bytes() {
+            return lengths.values().stream().mapToLong(Long::longValue).sum();
         }
 
         /// Returns the field that carries this listing in a request or response.

@@ -1,7 +1,8 @@
 package io.lattice.statemachine.raft;
 
 import com.google.common.base.Throwables;
-import com.google.common.util.concurrent.Uninterruptibles;
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StorageException;
@@ -9,44 +10,66 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Decides what follows from a failure of one member's store, and remembers whether the store is
-/// damaged. Damage leaves the process running for as long as it can apply entries. Any other
-/// failure of a read ends it. Thread-safe.
+/// damaged. A damaged member applies entries for as long as it can. After that it is *stalled*: it
+/// keeps storing the log and voting, and [StoreRepair] either replaces its store or ends the process.
+/// Any other failure of the store ends the process at once. Thread-safe.
 ///
-/// An empty marker file makes the next start verify the whole store before it is used.
+/// An empty marker file makes the next start verify the whole store before it is used. Its time is
+/// that of the detection.
 final class StoreDamage {
     private static final Logger LOG = LoggerFactory.getLogger(StoreDamage.class);
 
-    /// How long a process that damage forces to exit keeps running. It sends a few health reports
-    /// in that time, from which the other members learn the reason.
-    private static final Duration EXIT_DELAY = Duration.ofSeconds(1);
+    /// Damage this soon after a repair points to a failing disk.
+    private static final Duration REPEATED_WITHIN = Duration.ofDays(1);
 
     private final Path marker;
+    private final RepairRecord record;
     private final ApplyListener listener;
-    private final AtomicReference<@Nullable Path> file = new AtomicReference<>();
+    private final AtomicReference<@Nullable Found> found = new AtomicReference<>();
+    private final AtomicReference<@Nullable Stall> stall = new AtomicReference<>();
 
-    /// Whether the exit has been delayed. Guarded by this.
-    private boolean delayed;
+    /// The first damage that was found.
+    ///
+    /// @param repeated whether it was found within a day of a repair
+    record Found(DamagedFileException cause, boolean repeated) {}
 
-    StoreDamage(Path marker, ApplyListener listener) {
+    /// Why entries are no longer applied, and since when.
+    record Stall(String what, Throwable cause, long sinceNanos) {}
+
+    StoreDamage(Path marker, RepairRecord record, ApplyListener listener) {
         this.marker = marker;
+        this.record = record;
         this.listener = listener;
     }
 
-    /// Returns the first damaged file that was found, or null.
-    @Nullable Path file() {
-        return file.get();
+    @Nullable Found found() {
+        return found.get();
+    }
+
+    boolean isFound() {
+        return found.get() != null;
+    }
+
+    @Nullable Stall stall() {
+        return stall.get();
+    }
+
+    boolean isStalled() {
+        return stall.get() != null;
     }
 
     /// Handles a failed read of the store.
     void report(StorageException failure) {
         if (failure instanceof DamagedFileException damage) {
-            record(damage);
+            note(damage);
         } else if (String.valueOf(failure.getMessage()).contains("Too many open files")) {
             LOG.warn("the store cannot be read for lack of file descriptors", failure);
         } else {
@@ -54,48 +77,94 @@ final class StoreDamage {
         }
     }
 
-    private void record(DamagedFileException damage) {
-        if (!file.compareAndSet(null, damage.file())) {
+    /// Verifies a database, and reports the first failure.
+    boolean isIntact(StateStore database, LongConsumer verified) {
+        try {
+            database.verify(verified);
+            return true;
+        } catch (StorageException e) {
+            report(e);
+            return false;
+        }
+    }
+
+    private void note(DamagedFileException damage) {
+        if (isFound()) {
             return;
         }
+        Instant since = mark();
+        Instant repaired = record.last();
+        boolean repeated =
+                repaired != null
+                        && Duration.between(repaired, since).abs().compareTo(REPEATED_WITHIN) < 0;
+        if (found.compareAndSet(null, new Found(damage, repeated))) {
+            LOG.error(
+                    "this member stops leading and serving: {} is damaged ({})",
+                    damage.file(),
+                    damage.finding());
+        }
+    }
+
+    /// Creates the marker unless it exists, and returns its time.
+    private synchronized Instant mark() {
         try {
+            if (FileTrees.exists(marker)) {
+                return Files.getLastModifiedTime(marker).toInstant();
+            }
             FileTrees.replace(marker, "");
         } catch (IOException e) {
             LOG.warn("after a restart, the damage has to be found again", e);
         }
-        LOG.error("this member stops leading and serving: {}", damage.getMessage());
+        return Instant.now();
     }
 
-    /// Ends the process after a failure. If damage has caused it, the message names the file and
-    /// the repair.
+    /// Handles a failure after which the store takes no more entries. The member stalls if damage
+    /// explains the failure, and otherwise the process ends.
     void fail(String what, Throwable cause) {
         for (Throwable each : Throwables.getCausalChain(cause)) {
             if (each instanceof DamagedFileException damage) {
-                record(damage);
-                delayExit();
-                listener.failed(what + ": " + damage.getMessage(), cause);
+                note(damage);
+                stop(what, cause);
                 return;
             }
         }
         listener.failed(what, cause);
     }
 
-    private synchronized void delayExit() {
-        if (!delayed) {
-            delayed = true;
-            Uninterruptibles.sleepUninterruptibly(EXIT_DELAY);
-        }
+    /// Stalls the member. The apply thread may still finish an entry that is already committed.
+    void stop(String what, Throwable cause) {
+        stall.compareAndSet(null, new Stall(what, cause, System.nanoTime()));
     }
 
     /// Returns whether damage was found, by this process or an earlier one.
-    boolean isMarked() {
-        return file() != null || FileTrees.existsUnchecked(marker);
+    boolean isMarked() throws IOException {
+        return isFound() || FileTrees.exists(marker);
     }
 
-    /// Forgets the damage, because the whole store has passed a verification.
-    void clear() throws IOException {
+    /// Keeps the evidence, before the damaged database is replaced.
+    void beginRepair() {
+        Found damage = found.get();
+        if (damage != null) {
+            record.begin(damage.cause());
+        }
+    }
+
+    /// Forgets the damage, because the open database has passed a verification.
+    ///
+    /// @param replaced whether this process has replaced the database
+    synchronized void clear(boolean replaced) throws IOException {
+        if (replaced || record.isPending()) {
+            record.complete();
+            Count.STORE_REPAIRS.increment();
+            LOG.warn(
+                    "this member has repaired its store, and serves again. Check the disk. The evidence is in {}",
+                    record.folder());
+        } else {
+            LOG.info("the store in {} is no longer damaged", marker.getParent());
+        }
         Files.deleteIfExists(marker);
-        file.set(null);
-        LOG.info("the store in {} is no longer damaged", marker.getParent());
+        FileTrees.sync(marker.resolveSibling(""));
+        stall.set(null);
+        found.set(null);
     }
 }

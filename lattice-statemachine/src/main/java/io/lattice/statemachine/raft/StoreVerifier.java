@@ -15,12 +15,12 @@ import java.nio.file.Path;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.ratis.statemachine.SnapshotInfo;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Verifies the checksums of one running member's database and checkpoints. Damage in the database
-/// makes the member damaged. A checkpoint that fails while the database is intact is replaced.
+/// makes the member damaged. A checkpoint that fails or is missing while the database is intact is
+/// replaced.
 ///
 /// Thread-safe. All work runs on the calling thread, and may take long.
 public final class StoreVerifier {
@@ -42,20 +42,18 @@ public final class StoreVerifier {
         this.damage = damage;
     }
 
-    /// Returns the first damaged file that a read or a verification has found in the database, or
-    /// null. Never blocks.
-    public @Nullable Path damagedFile() {
-        return damage.file();
-    }
-
     /// Verifies the database and the newest checkpoint, unless the member is known to be damaged.
     ///
     /// @param verified receives the size of each verified file; it may block, or throw to stop
     /// @throws StoreUnavailableException if the store is closed or replaced meanwhile
     /// @throws IOException if the checkpoints cannot be listed, or a damaged one cannot be replaced
     public void verifyAll(LongConsumer verified) throws IOException {
-        if (damage.file() != null || !isIntact(store.get(), verified)) {
+        if (damage.isFound() || !damage.isIntact(store.get(), verified)) {
             return;
+        }
+        long expected = checkpointer.checkpointed();
+        if (storage.newestIndex() < expected) {
+            checkpointer.ensure(store.get(), expected);
         }
         Checkpoint newest = storage.newest().orElse(null);
         if (newest == null) {
@@ -83,15 +81,29 @@ public final class StoreVerifier {
         }
     }
 
+    /// Makes a checkpoint for another member, unless one on disk already reaches an entry.
+    ///
+    /// @throws IOException if this member is damaged, or no checkpoint can be made
+    public void prepareSending(long index) throws IOException {
+        requireUndamaged();
+        checkpointer.ensure(store.get(), index);
+    }
+
+    private void requireUndamaged() throws IOException {
+        StoreDamage.Found found = damage.found();
+        if (found != null) {
+            throw new IOException(
+                    "this member sends no snapshot, because %s is damaged"
+                            .formatted(found.cause().file()));
+        }
+    }
+
     /// Verifies a checkpoint that is about to be sent to another member.
     ///
     /// @throws IOException if it must not be sent. The next attempt finds its replacement, unless
     ///     the database is damaged too
     public void requireSendable(SnapshotInfo snapshot) throws IOException {
-        Path file = damage.file();
-        if (file != null) {
-            throw new IOException("this member sends no snapshot, because " + file + " is damaged");
-        }
+        requireUndamaged();
         Checkpoint checkpoint = storage.checkpointAt(snapshot.getTermIndex());
         try {
             checkpoint.verify();
@@ -105,24 +117,13 @@ public final class StoreVerifier {
             throws IOException {
         StateStore current = store.get();
         // A checkpoint may be deleted while it is verified. Most of its tables are the database's.
-        if (storage.has(checkpoint) && isIntact(current, verified)) {
+        if (storage.has(checkpoint) && damage.isIntact(current, verified)) {
             LOG.warn(
                     "replacing a damaged checkpoint by a copy of the intact database: {}",
                     failure instanceof DamagedFileException found
                             ? found.file()
                             : failure.getMessage());
             checkpointer.replace(current, checkpoint);
-        }
-    }
-
-    /// Verifies a database, and reports the first failure.
-    boolean isIntact(StateStore database, LongConsumer verified) {
-        try {
-            database.verify(verified);
-            return true;
-        } catch (StorageException e) {
-            damage.report(e);
-            return false;
         }
     }
 }

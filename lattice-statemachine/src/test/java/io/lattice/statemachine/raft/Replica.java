@@ -100,7 +100,7 @@ final class Replica implements ApplyListener, AutoCloseable {
     private LatticeStateMachine open() throws IOException {
         LogExtent extent = log.isEmpty() ? LogExtent.NONE : new LogExtent(0, log.size() - 1);
         LatticeStateMachine opened =
-                new LatticeStateMachine(data(), options, limits, NEVER, extent, this);
+                new LatticeStateMachine(data(), options, limits, NEVER, extent, false, this);
         opened.answerWith(this::header);
         opened.initialize(server(), GROUP, raft);
         next = firstAfterSnapshot(opened);

@@ -57,11 +57,7 @@ public final class SnapshotInstallation {
                     || state.getCurrentTerm() != request.getLeaderTerm()) {
                 throw new IOException("this member no longer follows the sender of the snapshot");
             }
-            // The apply thread would forget this snapshot, and stop applying entries.
-            if (UPDATER_STATE.getVolatile(state.getStateMachineUpdater())
-                    == StateMachineUpdater.State.RELOAD) {
-                throw new IOException("the previous snapshot is still being installed");
-            }
+            requireApplying(state);
             if (state.getLog().contains(last)) {
                 commit(state, last);
             }
@@ -72,6 +68,28 @@ public final class SnapshotInstallation {
                 DiskFailure.report(member, new DiskFailure.PlacingException(e));
                 throw e;
             }
+        }
+    }
+
+    /// Makes the apply thread reinitialize the state machine, and continue after its latest snapshot. The log
+    /// stays as it is.
+    ///
+    /// @throws IOException if that is not possible now
+    public static void reload(RaftServer.Division division) throws IOException {
+        RaftServerImpl member = (RaftServerImpl) division;
+        synchronized (member) {
+            requireApplying(member.getState());
+            member.getStateMachine().pause();
+            member.getState().getStateMachineUpdater().reloadStateMachine();
+        }
+    }
+
+    /// An apply thread that is reloading would forget the next snapshot, and stop applying entries.
+    private static void requireApplying(ServerState state) throws IOException {
+        if (UPDATER_STATE.getVolatile(state.getStateMachineUpdater())
+                != StateMachineUpdater.State.RUNNING) {
+            throw new IOException(
+                    "the previous snapshot is still being installed, or the member is closing");
         }
     }
 

@@ -1,0 +1,68 @@
+package io.lattice.cli.inspect;
+
+import io.lattice.proto.console.NodeView;
+import io.lattice.proto.inspect.GroupReport;
+import io.lattice.proto.inspect.NodeReport;
+import java.time.Duration;
+
+/// Reports damaged stores, their repairs, and what is left for the operator to do.
+record DamageFindings(FindingList findings) {
+    /// How long a repair is mentioned. A member that is damaged again in this time does not repair itself.
+    private static final Duration REPAIR_SHOWN = Duration.ofDays(1);
+
+    private static final String RUNBOOK = " See LatticeStoreDamaged in docs/troubleshooting.md.";
+
+    /// Reports a node whose store is damaged.
+    ///
+    /// @param voters the number of voters in the node's smallest group
+    void checkDamaged(NodeView node, int voters) {
+        boolean down = node.getState() == NodeView.State.DOWN;
+        findings.problem(
+                node.getRepair().equals("repeated") ? "LatticeDiskFailing" : "LatticeStoreDamaged",
+                "Node %s has a damaged store: %s".formatted(node.getName(), node.getSickness()),
+                switch (node.getRepair()) {
+                    case "repairing" ->
+                            down
+                                    ? "Start it again, and it continues its repair."
+                                    : "Wait for the repair, which needs a leader with an intact store."
+                                            + RUNBOOK;
+                    case "failing" ->
+                            "Remove the cause, and the repair continues by itself." + RUNBOOK;
+                    case "repeated" -> "Replace the disk. " + manualRepair(voters, down);
+                    default -> manualRepair(voters, down);
+                });
+    }
+
+    private static String manualRepair(int voters, boolean down) {
+        return switch (voters) {
+            case 1 ->
+                    "No other voter has its data. Try `etcdctl snapshot save` before you stop it. If that fails, keep its directories, and restore a backup."
+                            + RUNBOOK;
+            case 2 ->
+                    down
+                            ? "Start it once, and remove it from the cluster if it stays up. If it exits again, force the group on the other voter."
+                                    + RUNBOOK
+                            : "The other voter has no majority without it, so remove it from the cluster before you stop it."
+                                    + RUNBOOK;
+            default ->
+                    "Replace its data as docs/replace-a-disk.md describes. A restart does not repair it.";
+        };
+    }
+
+    /// Warns of the recent repairs of one node.
+    void checkRepaired(NodeReport report) {
+        for (GroupReport group : report.getGroupsList()) {
+            if (group.hasRepairedSeconds()
+                    && group.getRepairedSeconds() < REPAIR_SHOWN.toSeconds()) {
+                findings.warning(
+                        "Node %s repaired its damaged store of group %s %s ago."
+                                .formatted(
+                                        report.getNode(),
+                                        group.getName(),
+                                        FindingList.time(group.getRepairedSeconds())),
+                        "Check its disk and its kernel log. It will not repair that store again within a day."
+                                + RUNBOOK);
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.lattice.statemachine.raft;
+
+import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.FileTrees;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What a member keeps of its latest repair: the finding, and the damaged file if that is not too
+/// large. Both are gathered in `repair/` before the database is replaced. That folder becomes
+/// `repaired/` once the replacement is open, so a crash in between does not look like a second damage.
+///
+/// A repair never fails because of these files. Thread-safe.
+final class RepairRecord {
+    private static final Logger LOG = LoggerFactory.getLogger(RepairRecord.class);
+
+    static final String PENDING = "repair";
+    static final String COMPLETE = "repaired";
+    private static final String FINDING = "finding.txt";
+    private static final long SAMPLE_BYTES_MAX = 128L << 20;
+
+    private final Path root;
+    private volatile @Nullable Instant last;
+
+    /// Creates the record of the store below a data directory.
+    RepairRecord(Path root) {
+        this.root = root;
+    }
+
+    /// Reads what earlier processes have recorded.
+    void load() throws IOException {
+        Path finding = folder().resolve(FINDING);
+        last = FileTrees.exists(finding) ? Files.getLastModifiedTime(finding).toInstant() : null;
+    }
+
+    /// Returns the folder with the evidence of the latest repair.
+    Path folder() {
+        return root.resolve(COMPLETE);
+    }
+
+    /// Returns the time of the latest repair, or null if there was none.
+    @Nullable Instant last() {
+        return last;
+    }
+
+    /// Keeps the evidence from a database that is about to be replaced.
+    synchronized void begin(DamagedFileException damage) {
+        Path pending = root.resolve(PENDING);
+        Path file = damage.file();
+        try {
+            FileTrees.delete(pending);
+            FileTrees.createDirectories(pending);
+            FileTrees.replace(
+                    pending.resolve(FINDING),
+                    "%s: %s%n".formatted(file, damage.finding()).getBytes(StandardCharsets.UTF_8));
+            if (Files.isRegularFile(file) && Files.size(file) <= SAMPLE_BYTES_MAX) {
+                // A link needs no read, and keeps the file system from reusing a bad sector.
+                Files.createLink(pending.resolve(file.getFileName()), file);
+            }
+        } catch (IOException e) {
+            LOG.warn("the evidence of the damage in {} was not kept", file, e);
+        }
+    }
+
+    /// Returns whether [#begin] was called, perhaps by an earlier process, without [#complete].
+    boolean isPending() throws IOException {
+        return FileTrees.exists(root.resolve(PENDING));
+    }
+
+    /// Records that the database has been replaced.
+    synchronized void complete() {
+        last = Instant.now();
+        try {
+            FileTrees.delete(folder());
+            FileTrees.moveOver(root.resolve(PENDING), folder());
+        } catch (IOException e) {
+            LOG.warn("after a restart, this member will not know of its repair", e);
+        }
+    }
+
+    /// Deletes the damaged file, which may hold data that clients have deleted since.
+    synchronized void deleteSample() throws IOException {
+        for (Path file : FileTrees.list(folder())) {
+            if (!file.endsWith(FINDING)) {
+                FileTrees.delete(file);
+            }
+        }
+    }
+}

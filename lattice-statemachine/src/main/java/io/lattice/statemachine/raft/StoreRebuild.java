@@ -1,0 +1,90 @@
+package io.lattice.statemachine.raft;
+
+import io.lattice.statemachine.apply.StateStore;
+import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
+import io.lattice.statemachine.storage.NoRoomException;
+import io.lattice.statemachine.storage.StoreOptions;
+import io.lattice.statemachine.watch.WatchHub;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.LogReader;
+import org.jspecify.annotations.Nullable;
+
+/// Builds the replacement of a damaged database beside it, from an intact checkpoint and the member's
+/// own log. The replacement has all entries that the member knows to be committed, so the member's
+/// state never goes back. All work runs on the calling thread.
+///
+/// @param options the options of the live store
+/// @param closed reports that the member is closing, which abandons the work
+record StoreRebuild(
+        CheckpointStorage storage,
+        StoreOptions options,
+        SweepLimits sweepLimits,
+        BooleanSupplier closed) {
+    private static final int READ_ENTRIES_MAX = 1_024;
+    private static final int READ_BYTES = 512 << 10;
+    private static final long BLOCK_CACHE_BYTES = 16L << 20;
+    private static final int HEADER_CACHE_ENTRIES = 1 << 12;
+
+    /// Throws unless the log has the committed entries that follow a state.
+    ///
+    /// @param index the last entry in that state, or -1 for the empty state
+    static void requireContinued(RaftLog log, long index) throws IOException {
+        long first = log.getStartIndex();
+        if (index < log.getLastCommittedIndex() && (first < 0 || first > index + 1)) {
+            throw new IOException(
+                    "the leader has no checkpoint that this member's log continues. If the leader runs version 0.5.0 or earlier, `etcdctl defrag` on it makes one");
+        }
+    }
+
+    /// Builds the database that [CheckpointStorage#adoptNewDatabase] then puts into place.
+    ///
+    /// @param base a verified checkpoint, or null to replay the whole log
+    void build(@Nullable Checkpoint base, RaftLog log) throws IOException {
+        long last = log.getLastCommittedIndex();
+        long first = base == null ? 0 : base.position().index() + 1;
+        requireContinued(log, first - 1);
+        if (base == null) {
+            NoRoomException.require(storage.database(), storage.databaseBytes(), "the new store");
+        }
+        Path database = storage.beginNewDatabase(base);
+        boolean hasState = base != null;
+        // The live store still has its caches.
+        StoreOptions frugal =
+                new StoreOptions(
+                        BLOCK_CACHE_BYTES,
+                        options.memtableBytes(),
+                        0,
+                        HEADER_CACHE_ENTRIES,
+                        options.backgroundThreads(),
+                        StoreOptions.SMALLEST.maxOpenFiles());
+        try (StateStore copy = StateStore.open(database, frugal, new WatchHub(), sweepLimits)) {
+            for (long next = first; next <= last; next = copy.applied().index() + 1) {
+                for (LogEntryProto entry : read(log, next, last)) {
+                    OfflineState.apply(copy, entry);
+                    hasState |= entry.hasStateMachineLogEntry();
+                }
+            }
+        }
+        if (!hasState) {
+            throw new IOException("no write is known to be committed yet");
+        }
+    }
+
+    private List<LogEntryProto> read(RaftLog log, long first, long last) throws IOException {
+        if (closed.getAsBoolean()) {
+            throw new IOException("the member is closing");
+        }
+        int count = (int) Math.min(READ_ENTRIES_MAX, last - first + 1);
+        List<LogEntryProto> entries = LogReader.read(log, first, count, READ_BYTES);
+        if (entries.isEmpty()) {
+            throw new IOException("entry " + first + " has been purged from the log");
+        }
+        return entries;
+    }
+}
