@@ -372,7 +372,11 @@ public final class GroupMember {
         // Ratis closes the state machine if it cannot open the files, and the caller reports that.
         stateMachine.expectClose();
         stateMachine.checkStorageBy(log.opened()::requireBallot);
-        opening.enter(log.wasPresent());
+        try {
+            opening.enter(log.wasPresent());
+        } catch (IOException e) {
+            throw log.opened().explain(e);
+        }
         opened = true;
         log.opened().requireEntries(calls.division().getRaftLog());
         if (!log.wasPresent()) {

@@ -26,7 +26,7 @@ final class TenantSnapshotCommand extends MaintenanceCommand {
     @Override
     void run(EtcdClient client, String tenant) throws IOException, InterruptedException {
         Path folder = file.toAbsolutePath().getParent();
-        if (folder == null || !Files.isDirectory(folder) || Files.exists(file)) {
+        if (folder == null || !FileTrees.isDirectory(folder) || FileTrees.exists(file)) {
             throw misused(
                     "FILE: found \"%s\"; allowed a new file in a directory that exists"
                             .formatted(file));

@@ -1,12 +1,15 @@
 package io.lattice.raft.log;
 
+import com.google.common.base.Throwables;
 import io.lattice.statemachine.raft.LogExtent;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.jspecify.annotations.Nullable;
 
 /// Compares what Ratis has read of a log with what Lattice has found there. Ratis asks for files
 /// through `java.io.File`, which reports a failed system call as an absent or empty file. A member
@@ -32,7 +35,7 @@ public final class OpenedLog {
         TermFile.Ballot stored = new TermFile(folder).readBallot();
         RaftStorageMetadata read = storage.getMetadataFile().getMetadata();
         if (!stored.equals(new TermFile.Ballot(read.getTerm(), read.getVotedFor().toString()))) {
-            throw misread("term %d and its vote".formatted(stored.term()));
+            throw misread("term %d and its vote".formatted(stored.term()), null);
         }
         storedTerm = stored.term();
     }
@@ -46,13 +49,24 @@ public final class OpenedLog {
         TermIndex last = log.getTermIndex(found.last());
         boolean purged = found.last() < log.getStartIndex();
         if (!purged && (last == null || last.getTerm() > storedTerm)) {
-            throw misread("the entries up to " + found.last());
+            throw misread("the entries up to " + found.last(), null);
         }
     }
 
-    private IOException misread(String what) {
+    /// Explains a failure to open the group if it is Ratis' own verdict on the log's folder, such as that
+    /// the folder does not exist. Returns any other failure unchanged.
+    public IOException explain(IOException failure) {
+        StackTraceElement[] origin = Throwables.getRootCause(failure).getStackTrace();
+        boolean verdict =
+                origin.length > 0
+                        && origin[0].getClassName().equals(RaftStorageImpl.class.getName());
+        return verdict ? misread("the files", failure) : failure;
+    }
+
+    private IOException misread(String what, @Nullable IOException cause) {
         return new IOException(
-                "the Raft log in %s has %s, but they could not be read a second time. Check the disk, and start the node again"
-                        .formatted(folder, what));
+                "Ratis could not read %s of the Raft log in %s. It does not pass on the reason, which is usually an Input/output error. Check the disk, and start the node again"
+                        .formatted(what, folder),
+                cause);
     }
 }

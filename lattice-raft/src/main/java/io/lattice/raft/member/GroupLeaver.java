@@ -99,7 +99,7 @@ public record GroupLeaver(
         folders.moveLog(log);
         Path store = group.storeDirectory(settings.dataDirectory());
         if (FileTrees.exists(store)) {
-            Files.createDirectories(state);
+            FileTrees.createDirectories(state);
             Files.move(store, state.resolve("state"));
         }
         return List.of(log, state);

@@ -73,7 +73,7 @@ record IdentityFile(List<Path> directories) {
 
     /// Copies the file of one directory, and that of an unfinished write, into a new directory.
     static void copy(Path source, Path target) throws IOException {
-        Files.createDirectories(target);
+        FileTrees.createDirectories(target);
         for (String name : List.of(NAME, SCRATCH_NAME)) {
             if (FileTrees.exists(source.resolve(name))) {
                 Files.copy(source.resolve(name), target.resolve(name));

@@ -31,6 +31,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -271,12 +272,21 @@ final class ConfigAssembler {
                 durability, paths, BackupKeys.read(settings, paths), SourceKeys.readAll(settings));
     }
 
+    /// A path that cannot be examined passes, because the start then reports the system's reason.
+    private static boolean isOtherThanDirectory(Path path) {
+        try {
+            return !Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     private Path directory(ConfigKey<Path> key) {
         @Nullable Path path = settings.getPath(key);
         if (path == null) {
             return Path.of(key.name()).toAbsolutePath();
         }
-        if (Files.exists(path) && !Files.isDirectory(path)) {
+        if (isOtherThanDirectory(path)) {
             settings.report(
                     key,
                     ValueType.quote(path.toString()) + ", which is not a directory",

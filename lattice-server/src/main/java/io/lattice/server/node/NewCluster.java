@@ -33,10 +33,10 @@ public final class NewCluster {
             throws IOException, InterruptedException {
         Path mark = config.paths().dataDir().resolve(MARK);
         if (forces) {
-            var _ = force(config, 0, mark.toFile().exists());
+            var _ = force(config, 0, FileTrees.exists(mark));
             Files.write(mark, new byte[0]);
             FileTrees.sync(config.paths().dataDir());
-        } else if (mark.toFile().exists()) {
+        } else if (FileTrees.exists(mark)) {
             Files.delete(mark);
         }
     }

@@ -3,6 +3,7 @@ package io.lattice.statemachine.backup;
 import com.google.protobuf.ByteString;
 import io.lattice.statemachine.bbolt.BoltException;
 import io.lattice.statemachine.bbolt.BoltFile;
+import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.KeyCodec;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +41,7 @@ public final class SnapshotFile implements AutoCloseable {
     ///
     /// @throws BoltException if the file is not an etcd snapshot or is truncated
     public static SnapshotFile open(Path path) throws IOException {
-        if (!Files.isRegularFile(path)) {
+        if (!FileTrees.isFile(path)) {
             throw new BoltException(path + " is no snapshot: found no file there");
         }
         BoltFile database = BoltFile.open(path);

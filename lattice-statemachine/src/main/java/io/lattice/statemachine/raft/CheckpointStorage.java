@@ -177,8 +177,7 @@ final class CheckpointStorage implements StateMachineStorage {
     void recover() throws IOException {
         // The data directory may be a mount point that everyone can read.
         FileTrees.createPrivateDirectory(root);
-        Files.createDirectories(snapshots());
-        Files.createDirectories(tmp());
+        createFolders();
         placing = List.of();
         deleteReplacedSnapshots();
         FileTrees.delete(databaseNew());
@@ -222,7 +221,7 @@ final class CheckpointStorage implements StateMachineStorage {
         return newest().map(checkpoint -> checkpoint.position().index()).orElse(-1L);
     }
 
-    /// Creates the folders for checkpoints again, in case somebody has deleted them.
+    /// Creates the folders for checkpoints, unless they exist.
     void createFolders() throws IOException {
         FileTrees.createDirectories(snapshots());
         FileTrees.createDirectories(tmp());

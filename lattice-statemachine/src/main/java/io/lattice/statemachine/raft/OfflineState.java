@@ -77,7 +77,7 @@ public final class OfflineState {
     /// Copies a folder, if it exists. The copy has symbolic links to RocksDB's tables, which never change.
     /// It omits the evidence of a repair, which may be unreadable.
     public static void shadow(Path source, Path target) throws IOException {
-        Files.createDirectories(target);
+        FileTrees.createDirectories(target);
         for (Path entry : FileTrees.list(source)) {
             Path copy = target.resolve(entry.getFileName());
             if (entry.endsWith(RepairRecord.PENDING) || entry.endsWith(RepairRecord.COMPLETE)) {

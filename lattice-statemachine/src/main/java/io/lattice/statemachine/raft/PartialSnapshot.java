@@ -45,7 +45,7 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
         PartialSnapshot created =
                 new PartialSnapshot(tmp.resolve(RATIS_PREFIX + source), checkpoint);
         created.delete();
-        Files.createDirectories(created.files());
+        FileTrees.createDirectories(created.files());
         return created;
     }
 

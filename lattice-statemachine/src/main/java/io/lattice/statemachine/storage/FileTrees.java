@@ -132,6 +132,12 @@ public final class FileTrees {
         return exists(path) && Files.readAttributes(path, BasicFileAttributes.class).isDirectory();
     }
 
+    /// Returns whether a regular file exists, with the same care as [#exists].
+    public static boolean isFile(Path path) throws IOException {
+        return exists(path)
+                && Files.readAttributes(path, BasicFileAttributes.class).isRegularFile();
+    }
+
     /// Returns the content of a small file, or null if it does not exist.
     ///
     /// @throws IOException if the file cannot be read; the message names it

@@ -47,13 +47,12 @@ final class RocksFailures {
             return ofRead(cause);
         }
         return new StorageException(
-                "cannot " + action + " the store in " + directory + ": " + cause.getMessage(),
-                cause);
+                "cannot " + action + " the store in " + directory + ": " + describe(cause), cause);
     }
 
     /// Returns the exception for a failed read, without reporting it.
     StorageException translateRead(RocksDBException cause) {
-        String message = String.valueOf(cause.getMessage());
+        String message = describe(cause);
         Matcher name = FILE.matcher(message.replace(directory.toString(), ""));
         Path file = name.find() ? directory.resolve(name.group()) : directory;
         if (isCorruption(cause)
@@ -82,6 +81,12 @@ final class RocksFailures {
             LOG.debug("{} cannot be opened, which proves no damage", table, e);
         }
         return damagedTables.contains(table);
+    }
+
+    /// Returns a failure's message. After a failed check for a file, RocksDB gives only the error's number.
+    static String describe(Exception failure) {
+        return String.valueOf(failure.getMessage())
+                .replace("Unexpected error(5)", "Input/output error");
     }
 
     /// Returns whether the system has failed to read an open file. RocksDB says so only in its message.

@@ -35,6 +35,8 @@ import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Wraps one RocksDB database in one directory. Writes are atomic batches, and RocksDB's
 /// write-ahead log is disabled.
@@ -45,6 +47,7 @@ import org.rocksdb.WriteOptions;
 ///
 /// Any thread may call any method except [#close()], which the owner calls once.
 public final class RocksStore implements StoreReader, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
     private static final long CLOSE_WAIT_MS = 30_000;
 
     private final Path directory;
@@ -105,13 +108,25 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         return open(directory, options, true);
     }
 
+    /// Tries twice. After one failed system call, RocksDB may report something else, such as a missing
+    /// column family or a corrupt MANIFEST. If the error lasts, [StoreDirectory] names it.
     private static RocksStore open(Path directory, StoreOptions options, boolean readOnly) {
+        try {
+            return openOnce(directory, options, readOnly);
+        } catch (StorageException first) {
+            RocksStore store = openOnce(directory, options, readOnly);
+            LOG.warn("the store was opened only at the second attempt: {}", first.getMessage());
+            return store;
+        }
+    }
+
+    private static RocksStore openOnce(Path directory, StoreOptions options, boolean readOnly) {
         NativeLibrary.load();
         Schema schema = new Schema(options, StoreDirectory.tableBytes(directory));
         List<ColumnFamilyHandle> handles = new ArrayList<>();
         try {
             if (!readOnly) {
-                Files.createDirectories(directory);
+                FileTrees.createDirectories(directory);
             }
             StoreDirectory.requireOwn(directory);
             String path = directory.toString();
@@ -137,7 +152,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
                         instanceof DamagedFileException damage) {
             return damage;
         }
-        String found = String.valueOf(cause.getMessage());
+        String found = RocksFailures.describe(cause);
         // A lock file that cannot even be opened is the disk's failure.
         if (found.contains("LOCK") && !found.contains("open a file for lock")) {
             return new StorageException(

@@ -26,7 +26,7 @@ final class StoreDirectory {
     /// Throws if a directory holds a database that is not Lattice's, or the remains of a database.
     /// An empty directory is accepted.
     static void requireOwn(Path directory) throws IOException, RocksDBException {
-        if (Files.notExists(directory.resolve(ManifestFile.CURRENT))) {
+        if (!FileTrees.exists(directory.resolve(ManifestFile.CURRENT))) {
             requireNoTables(directory);
             return;
         }

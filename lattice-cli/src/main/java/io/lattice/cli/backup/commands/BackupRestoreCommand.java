@@ -26,8 +26,8 @@ import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.backup.SnapshotFile;
 import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -268,7 +268,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
     private List<String> toFile(Path file, RestoreTarget target, Progress progress)
             throws IOException {
-        if (Files.exists(file) || !Files.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
+        if (FileTrees.exists(file)
+                || !FileTrees.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
             throw new IOException(
                     "--output: found %s; allowed a new file in a directory that exists"
                             .formatted(file));

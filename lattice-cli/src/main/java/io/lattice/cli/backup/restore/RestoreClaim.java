@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.restore;
 
+import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.UnfinishedRestore;
@@ -64,6 +65,7 @@ public final class RestoreClaim implements AutoCloseable {
             return claim;
         } catch (IOException | RuntimeException e) {
             claim.lock.close();
+            FileFailures.throwIfOfDisk(e, "--data-dir", directory);
             throw e;
         }
     }
@@ -136,9 +138,6 @@ public final class RestoreClaim implements AutoCloseable {
     }
 
     private static Optional<Path> firstData(Path directory, boolean unfinished) throws IOException {
-        if (Files.notExists(directory)) {
-            return Optional.empty();
-        }
         return FileTrees.list(directory).stream()
                 .filter(entry -> !entry.endsWith("lost+found"))
                 .filter(entry -> UnfinishedRestore.FOLDERS.stream().noneMatch(entry::endsWith))

@@ -36,7 +36,7 @@ public final class Scratch implements Closeable {
 
     /// Creates a scratch directory in a parent directory.
     public static Scratch in(Path parent) throws IOException {
-        if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
+        if (!FileTrees.isDirectory(parent) || !Files.isWritable(parent)) {
             throw new IOException(
                     "--work-dir: found %s; allowed a directory that can be written"
                             .formatted(parent));

@@ -116,7 +116,10 @@ final class FolderStore implements ObjectStore {
         } catch (DirectoryIteratorException e) {
             throw failure("list", directory, Objects.requireNonNull(e.getCause()));
         } catch (IOException e) {
-            throw failure("list", directory, e);
+            // The first look-up may have failed.
+            if (!(e instanceof NoSuchFileException && isAbsent(directory))) {
+                throw failure("list", directory, e);
+            }
         }
     }
 
