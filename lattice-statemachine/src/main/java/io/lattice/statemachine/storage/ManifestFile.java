@@ -42,7 +42,7 @@ public final class ManifestFile {
     ///
     /// @return the size of the MANIFEST in bytes
     /// @throws DamagedFileException if either file is damaged or missing, or fails to be read twice
-    /// @throws StorageException if either file cannot be opened
+    /// @throws StorageException if either file cannot be read for another reason
     public static long verify(Path directory) {
         try {
             while (true) {
@@ -62,14 +62,14 @@ public final class ManifestFile {
                     }
                 }
             }
-        } catch (FileNotFoundException e) {
+        } catch (IOException e) {
             throw new StorageException(
                     "cannot read CURRENT or the MANIFEST in " + directory + ": " + e.getMessage(),
                     e);
         }
     }
 
-    private static Path named(Path directory) throws FileNotFoundException {
+    private static Path named(Path directory) throws IOException {
         Path current = directory.resolve(CURRENT);
         if (Files.notExists(current)) {
             throw new DamagedFileException(current, "it is missing", null);
@@ -92,7 +92,7 @@ public final class ManifestFile {
     /// Reads a file, and tries once more after an I/O error.
     ///
     /// @throws FileNotFoundException if the file cannot be opened, for whatever reason
-    private static <T> T read(Path file, Reading<T> reading) throws FileNotFoundException {
+    private static <T> T read(Path file, Reading<T> reading) throws IOException {
         try {
             try {
                 return readOnce(file, reading);
@@ -101,9 +101,10 @@ public final class ManifestFile {
                 LOG.warn("{} was read only at the second attempt: {}", file, first.getMessage());
                 return content;
             }
-        } catch (FileNotFoundException e) {
-            throw e;
         } catch (IOException e) {
+            if (e instanceof FileNotFoundException || !RocksFailures.blamesMedium(e)) {
+                throw e;
+            }
             throw new DamagedFileException(file, "it cannot be read: " + e.getMessage(), e);
         }
     }

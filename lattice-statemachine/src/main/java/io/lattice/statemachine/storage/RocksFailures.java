@@ -2,6 +2,7 @@ package io.lattice.statemachine.storage;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -19,6 +20,15 @@ final class RocksFailures {
     private static final Pattern FILE = Pattern.compile("\\d+\\.sst|MANIFEST-\\d+");
 
     private static final Pattern FAILED_READ = Pattern.compile("While (pread|read)");
+
+    /// The system's texts for EIO, and for the EBADMSG, EUCLEAN and ENODATA of file systems and drivers.
+    private static final List<String> MEDIUM_ERRORS =
+            List.of(
+                    "Input/output error",
+                    "Bad message",
+                    "Structure needs cleaning",
+                    "No data available");
+
     private static final Logger LOG = LoggerFactory.getLogger(RocksFailures.class);
 
     private final Path directory;
@@ -89,10 +99,17 @@ final class RocksFailures {
                 .replace("Unexpected error(5)", "Input/output error");
     }
 
-    /// Returns whether the system has failed to read an open file. RocksDB says so only in its message.
+    /// Returns whether the medium has failed a read of an open file. RocksDB says so only in its message.
     static boolean isFailedRead(RocksDBException failure) {
         return hasCode(failure, Status.Code.IOError)
-                && FAILED_READ.matcher(String.valueOf(failure.getMessage())).find();
+                && FAILED_READ.matcher(String.valueOf(failure.getMessage())).find()
+                && blamesMedium(failure);
+    }
+
+    /// Returns whether a failure concerns a file's content. Others, such as a timeout of network storage,
+    /// say nothing about the file.
+    static boolean blamesMedium(Exception failure) {
+        return MEDIUM_ERRORS.stream().anyMatch(String.valueOf(failure.getMessage())::contains);
     }
 
     static boolean isCorruption(RocksDBException failure) {

@@ -29,8 +29,8 @@ public final class TableFile {
     /// neither uses nor fills the caches of any store, and does not decompress the data. After an I/O
     /// error it tries once more.
     ///
-    /// @throws DamagedFileException if a checksum fails, the file is missing, or a read fails again
-    /// @throws StorageException if the file cannot be opened
+    /// @throws DamagedFileException if a checksum fails, the file is missing, or the medium fails a read again
+    /// @throws StorageException if the file cannot be read for another reason
     public static void verify(Path table) {
         NativeLibrary.load();
         try {
