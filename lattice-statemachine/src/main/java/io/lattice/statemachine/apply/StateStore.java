@@ -416,7 +416,7 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /// Throws unless the disk has room for [#reclaim].
+    /// Throws unless the disk has room for a flush and [#reclaim].
     public void requireRoomToReclaim(int keyspace) throws NoRoomException {
         try (ReadView _ = view()) {
             store.requireRoomToReclaim(

@@ -178,8 +178,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         StateStore current = store();
         try (Activity.Run run = Activity.DEFRAGMENTATION.begin()) {
             repairs.deleteSample();
-            current.flush();
             current.requireRoomToReclaim(keyspace);
+            current.flush();
             current.reclaim(keyspace);
             checkpointer.renew(current);
             run.succeed();

@@ -14,9 +14,6 @@ final class ReclaimEstimate {
     /// A tombstone is rewritten until it reaches the last level.
     private static final int TOMBSTONE_BYTES = 64;
 
-    /// RocksDB allocates this much for a table before it knows how much it keeps.
-    private static final long PREALLOCATED_BYTES = 72L << 20;
-
     private ReclaimEstimate() {}
 
     /// Returns an upper bound of the bytes that are needed. If the size of the tables does not fit
@@ -33,7 +30,7 @@ final class ReclaimEstimate {
             return all + passing;
         }
         long tombstones = tables.stream().mapToLong(LiveFileMetaData::numDeletions).sum();
-        long kept = all + PREALLOCATED_BYTES + tombstones * TOMBSTONE_BYTES;
+        long kept = all + tombstones * TOMBSTONE_BYTES;
         for (Family family : Family.values()) {
             kept +=
                     recordBytes(store, family, lower, upper, room)

@@ -444,10 +444,15 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// Throws unless the disk has room for [#reclaim]. A compaction that fills the disk makes RocksDB
+    /// Throws unless the disk has room for a flush and [#reclaim]. Work that fills the disk makes RocksDB
     /// fail all further writes. The caller must keep the store open.
     public void requireRoomToReclaim(byte[] lower, byte[] upper) throws NoRoomException {
-        long bytes = ReclaimEstimate.bytes(this, lower, upper, NoRoomException.room(directory));
+        // The memtables are flushed, and their tables are then rewritten too.
+        long flushed = 2 * total("rocksdb.cur-size-all-mem-tables");
+        long bytes =
+                flushed
+                        + ReclaimEstimate.bytes(
+                                this, lower, upper, NoRoomException.room(directory) - flushed);
         NoRoomException.require(directory, bytes, "the defragmentation");
     }
 

@@ -61,10 +61,6 @@ final class Schema implements AutoCloseable {
     /// file, which grows with every flush. The default is 1 GiB.
     private static final long MANIFEST_BYTES_MAX = 4L << 20;
 
-    /// The preallocation step of RocksDB's MANIFEST file, which lists the tables. The default would
-    /// take 4 MiB per store.
-    private static final long MANIFEST_STEP_BYTES = 64L << 10;
-
     private static final String NEVER_SECONDS = "4294967295";
 
     /// How hard RocksDB looks for the cached blocks of a table that it deletes. This is the value
@@ -123,7 +119,10 @@ final class Schema implements AutoCloseable {
                         .setMaxOpenFiles(options.maxOpenFiles())
                         // By default 16 for each family, even for one without tables.
                         .setMaxFileOpeningThreads(OPENING_THREADS)
-                        .setManifestPreallocationSize(MANIFEST_STEP_BYTES)
+                        // RocksDB would reserve a whole memtable's size for the smallest flush. On
+                        // a
+                        // nearly full disk, that takes all the space and fails the write.
+                        .setAllowFAllocate(false)
                         .setMaxManifestFileSize(MANIFEST_BYTES_MAX)
                         .setDbWriteBufferSize(options.memtableBytes())
                         // There is a single writer, the apply thread. The plain memtable insert is
