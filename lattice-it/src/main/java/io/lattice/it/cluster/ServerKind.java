@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Defines how a [TestCluster] configures and starts one kind of server, such as etcd or Lattice.
 public sealed interface ServerKind
-        permits EtcdKind, LatticeKind, LatticeAsEtcd, FewFiles, GivenHeap {
+        permits EtcdKind, LatticeKind, LatticeAsEtcd, FewFiles, GivenHeap, MixedReleases {
 
     /// The cluster's name, nodes and certificates, as given in the nodes' configuration.
     ///

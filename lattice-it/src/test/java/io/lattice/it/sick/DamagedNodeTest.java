@@ -19,12 +19,10 @@ import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import io.lattice.statemachine.storage.FileTrees;
-import io.lattice.statemachine.storage.TableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,11 +49,37 @@ class DamagedNodeTest {
             corruption_check_interval_ms = 300
             """;
 
+    private static final String WITHOUT_REPAIR = SETTINGS + "self_repair = false\n";
+
     private TestCluster cluster;
 
     @Test
-    void aDamagedLeaderAndADamagedFollowerAreNamedAndRepaired() throws IOException {
-        cluster = CLUSTERS.plain("three", new LatticeKind(SETTINGS), 3);
+    void aRepairLeavesAWarningAndASecondDamageAsksForANewDisk() throws IOException {
+        cluster = CLUSTERS.plain("repaired", new LatticeKind(SETTINGS), 3);
+        int healthy = cluster.makeLeader(1);
+        put(0, "key");
+        Path database = damage(0).getParent();
+        cluster.kill(0);
+        put(healthy, "key");
+
+        cluster.startNode(0);
+
+        awaitMetric(0, "lattice_store_repairs_total 1");
+        Await.until(
+                "the cluster is healthy", LIMIT, () -> !status().contains("PROBLEM"), this::status);
+        assertThat(status()).contains("Node n1 repaired its damaged store of group g1");
+        assertThat(cluster.process(0).logText()).contains("has repaired its store");
+
+        Path manifest = StoreFile.MANIFEST.flipIn(database);
+
+        awaitNamed(0, manifest);
+        awaitMetric(healthy, "lattice_stores_damaged_again{member=\"n1\"} 1");
+        assertThat(status()).contains("It does not repair itself again", "Replace the disk.");
+    }
+
+    @Test
+    void withoutSelfRepairDamagedMembersAreNamedAndStayDamaged() throws IOException {
+        cluster = CLUSTERS.plain("three", new LatticeKind(WITHOUT_REPAIR), 3);
         int leader = cluster.makeLeader(0);
         put(leader, "key");
 
@@ -110,7 +134,7 @@ class DamagedNodeTest {
         assertThatThrownBy(() -> put(0, "other")).hasMessage(REFUSED);
 
         cluster.kill(0);
-        Path current = flip(table.resolveSibling("CURRENT"));
+        Path current = StoreFile.CURRENT.flipIn(table.getParent());
         cluster.startNode(0);
 
         assertThat(cluster.process(0).awaitExit(LIMIT)).isNotZero();
@@ -120,7 +144,7 @@ class DamagedNodeTest {
 
     @Test
     void theAdviceForTwoVotersDependsOnWhetherTheDamagedOneRuns() throws IOException {
-        cluster = CLUSTERS.plain("two", new LatticeKind(SETTINGS), 2);
+        cluster = CLUSTERS.plain("two", new LatticeKind(WITHOUT_REPAIR), 2);
         cluster.makeLeader(1);
         int follower = 0;
         put(follower, "key");
@@ -143,7 +167,7 @@ class DamagedNodeTest {
         put(0, "key");
         Path database = damage(0).getParent();
         cluster.terminate(0);
-        flip(tableOf(database, "events"));
+        StoreFile.EVENTS.flipIn(database);
         cluster.startNode(0);
         Await.until("it takes calls", LIMIT, () -> memberId(0) != 0, cluster::logTails);
 
@@ -174,7 +198,7 @@ class DamagedNodeTest {
                         .filter(group -> !group.equals(first))
                         .findAny()
                         .orElseThrow();
-        flip(tableOf(second.resolve("db"), "events"));
+        StoreFile.EVENTS.flipIn(second.resolve("db"));
         cluster.startNode(0);
         cluster.awaitReady(0);
 
@@ -208,27 +232,7 @@ class DamagedNodeTest {
                 cluster.client(node)
                         .maintenance(30)
                         .defragment(DefragmentRequest.getDefaultInstance());
-        Path groups = cluster.node(node).directory().resolve("data/groups");
-        return flip(tableOf(FileTrees.list(groups).getFirst().resolve("db"), "current"));
-    }
-
-    /// Returns the oldest table of a column family, which the table's properties name.
-    private static Path tableOf(Path database, String family) throws IOException {
-        for (Path file : FileTrees.list(database).stream().sorted().toList()) {
-            if (TableFile.isTable(file)
-                    && Files.readString(file, StandardCharsets.ISO_8859_1)
-                            .contains("name" + family)) {
-                return file;
-            }
-        }
-        throw new IOException(database + " has no table of the family " + family);
-    }
-
-    /// Flips a bit near the start of a file, in place, and returns the file.
-    private static Path flip(Path file) throws IOException {
-        byte[] content = Files.readAllBytes(file);
-        content[10] ^= 1;
-        return Files.write(file, content, StandardOpenOption.WRITE);
+        return StoreFile.KEYS.flipIn(StoreFile.groupOf(cluster.node(node)).resolve("db"));
     }
 
     private static String finding(int node, Path file) {
@@ -236,14 +240,17 @@ class DamagedNodeTest {
     }
 
     private void awaitNamed(int node, Path file) {
-        String metric = "lattice_node_sick{cause=\"damaged\"} 1";
+        awaitMetric(node, "lattice_node_sick{cause=\"damaged\"} 1");
+        assertThat(status()).contains(finding(node, file)).doesNotContain("CORRUPT");
+    }
+
+    private void awaitMetric(int node, String sample) {
         Await.until("it takes calls", LIMIT, () -> memberId(node) != 0, cluster::logTails);
         Await.until(
-                "the node finds the damage",
+                "the node reports " + sample,
                 LIMIT,
-                () -> Http.get(cluster.clientUrl(node) + "/metrics").body().contains(metric),
+                () -> Http.get(cluster.clientUrl(node) + "/metrics").body().contains(sample),
                 cluster::logTails);
-        assertThat(status()).contains(finding(node, file)).doesNotContain("CORRUPT");
     }
 
     private void awaitRelaying(int node) {
