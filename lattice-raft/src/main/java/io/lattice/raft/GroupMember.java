@@ -181,7 +181,7 @@ public final class GroupMember {
                         view,
                         leadership,
                         led,
-                        stateMachine.repair()::status,
+                        stateMachine.repair(),
                         host.settings().ratis().electionTimeoutMin());
         this.damagedVoter =
                 new DamagedVoter(

@@ -60,7 +60,7 @@ record DamageFindings(FindingList findings) {
                                         report.getNode(),
                                         group.getName(),
                                         FindingList.time(group.getRepairedSeconds())),
-                        "Check its disk and its kernel log. It will not repair that store again within a day."
+                        "Check its disk and its kernel log. For a day, it avoids leadership, and does not repair that store again."
                                 + RUNBOOK);
             }
         }

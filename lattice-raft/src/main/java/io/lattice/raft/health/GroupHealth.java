@@ -10,7 +10,7 @@ import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisRegistries;
 import io.lattice.raft.write.Voters;
-import io.lattice.statemachine.raft.RepairStatus;
+import io.lattice.statemachine.raft.StoreRepair;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The health of this node's member of one Raft group. The [HealthMonitor] assesses it, and any
@@ -31,6 +30,7 @@ public final class GroupHealth {
 
     private final String groupId;
     private final RaftView view;
+    private final StoreRepair repair;
     private final Diagnosis diagnosis;
     private final Treatment treatment;
 
@@ -49,17 +49,19 @@ public final class GroupHealth {
 
     /// Creates the health of a member that need not be open yet.
     ///
-    /// @param damage supplies the damage of the member's store, or null
+    /// @param repair knows whether the member's store is or was damaged
     public GroupHealth(
             UUID groupId,
             RaftView view,
             Leadership leadership,
             LedGroup led,
-            Supplier<@Nullable RepairStatus> damage,
+            StoreRepair repair,
             Duration electionTimeoutMin) {
         this.groupId = groupId.toString();
         this.view = view;
-        this.diagnosis = new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin), damage);
+        this.diagnosis =
+                new Diagnosis(HealthMonitor.patienceMs(electionTimeoutMin), repair::status);
+        this.repair = repair;
         this.treatment = new Treatment(diagnosis, new RaftActions(leadership, led));
     }
 
@@ -142,6 +144,10 @@ public final class GroupHealth {
     /// Returns whether a file of this member's store is known to be damaged.
     public boolean isDamaged() {
         return diagnosis.damage() != null;
+    }
+
+    boolean wasRepairedRecently() {
+        return repair.wasRepairedRecently();
     }
 
     /// Returns whether another voter has reported that its store is damaged.

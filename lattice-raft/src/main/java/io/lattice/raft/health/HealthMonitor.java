@@ -121,7 +121,7 @@ public final class HealthMonitor implements AutoCloseable {
     /// Returns whether this node may be given more groups to lead.
     public boolean isWillingToLead() {
         return report.getGroupsMap().values().stream().noneMatch(Standing::hasSickness)
-                && !constants.getAvoidsLeadership();
+                && !report.getAvoidsLeadership();
     }
 
     private Duration pause() {
@@ -163,6 +163,11 @@ public final class HealthMonitor implements AutoCloseable {
     private void assess(List<GroupHealth> open) {
         HealthReport.Builder next =
                 constants.toBuilder().setInDoubt(doubtMs > 0).setPausedPercent(pauses.percent());
+        // A disk that has just damaged a file may do so again, which would cost a leader an
+        // election.
+        if (open.stream().anyMatch(GroupHealth::wasRepairedRecently)) {
+            next.setAvoidsLeadership(true);
+        }
         disk.peakMs().ifPresent(next::setFsyncPeakMs);
         peers.describeLinks(next);
         HealthReport node = next.build();

@@ -95,7 +95,10 @@ final class Treatment {
         } else if (diagnosis.isAcute()) {
             handedOver |= handOver(group, standing.getSickness().getEvidence());
         } else if (self.node().getAvoidsLeadership()) {
-            var _ = handOver(group, "raft.avoid_leadership is set");
+            var _ =
+                    handOver(
+                            group,
+                            "raft.avoid_leadership is set, or a store was repaired within a day");
         }
     }
 

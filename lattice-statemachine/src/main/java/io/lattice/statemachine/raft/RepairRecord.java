@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +24,9 @@ final class RepairRecord {
     static final String COMPLETE = "repaired";
     private static final String FINDING = "finding.txt";
     private static final long SAMPLE_BYTES_MAX = 128L << 20;
+
+    /// For how long after a repair the disk is under suspicion.
+    private static final Duration RECENT = Duration.ofDays(1);
 
     private final Path root;
     private volatile @Nullable Instant last;
@@ -46,6 +50,12 @@ final class RepairRecord {
     /// Returns the time of the latest repair, or null if there was none.
     @Nullable Instant last() {
         return last;
+    }
+
+    /// Returns whether the latest repair was within a day of an instant.
+    boolean isRecentAt(Instant instant) {
+        Instant repaired = last;
+        return repaired != null && Duration.between(repaired, instant).abs().compareTo(RECENT) < 0;
     }
 
     /// Keeps the evidence from a database that is about to be replaced.

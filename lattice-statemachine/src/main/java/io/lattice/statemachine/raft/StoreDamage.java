@@ -9,7 +9,6 @@ import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
@@ -26,9 +25,6 @@ import org.slf4j.LoggerFactory;
 /// that of the detection.
 final class StoreDamage {
     private static final Logger LOG = LoggerFactory.getLogger(StoreDamage.class);
-
-    /// Damage this soon after a repair points to a failing disk.
-    private static final Duration REPEATED_WITHIN = Duration.ofDays(1);
 
     private final Path marker;
     private final RepairRecord record;
@@ -92,11 +88,7 @@ final class StoreDamage {
         if (isFound()) {
             return;
         }
-        Instant since = mark();
-        Instant repaired = record.last();
-        boolean repeated =
-                repaired != null
-                        && Duration.between(repaired, since).abs().compareTo(REPEATED_WITHIN) < 0;
+        boolean repeated = record.isRecentAt(mark());
         if (found.compareAndSet(null, new Found(damage, repeated))) {
             LOG.error(
                     "this member stops leading and serving: {} is damaged ({})",

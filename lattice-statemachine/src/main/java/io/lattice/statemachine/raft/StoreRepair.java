@@ -139,6 +139,11 @@ public final class StoreRepair {
         return Optional.ofNullable(record.last());
     }
 
+    /// Returns whether this member has repaired its store within the last day.
+    public boolean wasRepairedRecently() {
+        return record.isRecentAt(Instant.now());
+    }
+
     /// Returns whether the store is damaged, and another voter should lead for that reason.
     public boolean isUnfitToLead() {
         return damage.isFound() && member.hasOtherVoters();
