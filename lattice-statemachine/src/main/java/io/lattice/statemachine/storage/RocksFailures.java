@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 import org.slf4j.Logger;
@@ -32,7 +33,7 @@ final class RocksFailures {
     private static final Logger LOG = LoggerFactory.getLogger(RocksFailures.class);
 
     private final Path directory;
-    private final Set<Path> damagedTables = ConcurrentHashMap.newKeySet();
+    private final Set<Path> damagedFiles = ConcurrentHashMap.newKeySet();
     private volatile Consumer<StorageException> owner = _ -> {};
 
     RocksFailures(Path directory) {
@@ -65,32 +66,40 @@ final class RocksFailures {
         String message = describe(cause);
         Matcher name = FILE.matcher(message.replace(directory.toString(), ""));
         Path file = name.find() ? directory.resolve(name.group()) : directory;
-        if (isCorruption(cause)
-                || (!file.equals(directory) && message.contains("No such file"))
-                || (TableFile.isTable(file) && failsAgain(file))) {
+        if (isCorruption(cause) || (!file.equals(directory) && message.contains("No such file"))) {
             return new DamagedFileException(file, message, cause);
         }
-        return new StorageException(
-                "cannot read the store in " + directory + ": " + message, cause);
+        Path damaged = TableFile.isTable(file) || isFailedRead(cause) ? readAgain(file) : null;
+        return damaged == null
+                ? new StorageException(
+                        "cannot read the store in " + directory + ": " + message, cause)
+                : new DamagedFileException(damaged, message, cause);
     }
 
-    /// Reads a whole table to learn whether an error lasts. Disks mostly report their damage as an I/O
-    /// error, and so do file systems that have checksums.
-    private boolean failsAgain(Path table) {
-        if (damagedTables.contains(table)) {
-            return true;
+    /// Reads a whole table, or else CURRENT and the MANIFEST, to learn whether an error lasts. Disks
+    /// mostly report their damage as an I/O error, and so do file systems that have checksums.
+    ///
+    /// @return the damaged file, or null
+    private @Nullable Path readAgain(Path file) {
+        if (damagedFiles.contains(file)) {
+            return file;
         }
         try {
-            TableFile.verify(table);
+            if (TableFile.isTable(file)) {
+                TableFile.verify(file);
+            } else {
+                var _ = ManifestFile.verify(directory);
+            }
         } catch (DamagedFileException e) {
-            // A compaction may have replaced the table since the read.
-            if (!Files.notExists(table)) {
-                damagedTables.add(table);
+            // A compaction may have replaced a table since the read.
+            if (!Files.notExists(e.file())) {
+                damagedFiles.add(e.file());
+                return e.file();
             }
         } catch (StorageException e) {
-            LOG.debug("{} cannot be opened, which proves no damage", table, e);
+            LOG.debug("{} fails in a way that proves no damage", file, e);
         }
-        return damagedTables.contains(table);
+        return null;
     }
 
     /// Returns a failure's message. After a failed check for a file, RocksDB gives only the error's number.
