@@ -37,6 +37,9 @@ public final class DiskFaults {
         /// Finds the disk full, as every later creation and write does. A write still
         /// stores half of its bytes. Each folder in the node's directory counts as a disk.
         FILL("fill"),
+        /// A read reports an I/O error, and so does every later read of its first byte. Other bytes
+        /// and other files stay readable.
+        BAD_SECTOR("bad-sector"),
         /// Passes, and is only added to the journal.
         RECORD("record"),
         /// Doesn't return before the fault is healed.
@@ -52,6 +55,13 @@ public final class DiskFaults {
     /// What a process does to a file or a folder.
     public enum Operation {
         CREATE,
+        /// Opens a file or a folder without creating it.
+        OPEN,
+        /// Asks for the existence, the attributes or the real path of a file, or for its disk's space.
+        STAT,
+        /// Reads one entry of a folder.
+        LIST,
+        MMAP,
         WRITE,
         FSYNC,
         RENAME,
@@ -117,11 +127,21 @@ public final class DiskFaults {
     ///
     /// @param pattern a pattern for absolute paths, as `disk_fault.c` describes it
     public void inject(NodeSpec node, Mode mode, Operation operation, String pattern) {
+        inject(node, mode, operation, 1, pattern);
+    }
+
+    /// Injects a fault that lets some matching operations pass first.
+    ///
+    /// @param occurrence the number of the first matching operation that meets the fault, from 1
+    public void inject(
+            NodeSpec node, Mode mode, Operation operation, int occurrence, String pattern) {
         Path next = control(node).resolveSibling("disk-fault.next");
         try {
             Files.createDirectories(node.directory());
             Files.writeString(journalFile(node), "");
-            Files.writeString(next, "%s %s %s\n".formatted(mode.text, operation, pattern));
+            Files.writeString(control(node).resolveSibling("disk-fault.count"), "");
+            Files.writeString(
+                    next, "%s %s %d %s\n".formatted(mode.text, operation, occurrence, pattern));
             Files.move(next, control(node), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
