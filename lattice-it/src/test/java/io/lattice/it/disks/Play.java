@@ -2,11 +2,15 @@ package io.lattice.it.disks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.StatusRuntimeException;
+import io.lattice.it.Http;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.DiskFaults;
 import io.lattice.it.cluster.DiskFaults.Mode;
 import io.lattice.it.cluster.DiskFaults.Operation;
 import io.lattice.it.cluster.NodeSpec;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
 /// Plays a scenario once, and checks what a node promises about its disk.
@@ -14,13 +18,22 @@ final class Play {
     /// The statuses of a failed start, of an unreadable configuration, and of a lost disk.
     private static final List<Integer> EXIT_STATUSES = List.of(1, 2, 70);
 
-    /// Words that would send an operator the wrong way, as no file is damaged or taken.
-    private static final String[] WRONG_DIAGNOSES = {
-        "empty this node's", "is damaged", "another process", "NullPointerException"
-    };
+    private static final String DAMAGED = "is damaged";
 
-    /// The steps that the scenario takes on a full disk, before there is space again.
-    private static final int STEPS_WHILE_FULL = 3;
+    /// Words that would send an operator the wrong way, as no file is taken or misplaced.
+    private static final String[] WRONG_DIAGNOSES = {"another process", "NullPointerException"};
+
+    /// Words that would make an operator give up intact data, unless a sector is bad.
+    private static final String[] DIAGNOSES_OF_DAMAGE = {"empty this node's", DAMAGED, " aside"};
+
+    /// The steps that the scenario takes during a lasting fault, before the disk is healed.
+    private static final int STEPS_WHILE_FAULTY = 3;
+
+    /// How long a call hangs at least. That is longer than an election timeout.
+    private static final Duration HANG = Duration.ofSeconds(2);
+
+    /// Shorter than the minute after which a node exits because of a hang, which would hide its silence.
+    private static final Duration VERSION_LIMIT = Duration.ofSeconds(20);
 
     /// What a node did about a fault.
     enum Outcome {
@@ -44,7 +57,7 @@ final class Play {
         this.disk = victim.disk();
     }
 
-    /// Plays on a healthy disk, and returns the combinations that the recording has.
+    /// Plays on a healthy disk, and returns the last occurrence of each recorded combination.
     List<Combination> record() throws IOException {
         scenario.prepare();
         disk.inject(node, Mode.RECORD, Operation.ANY, scenario.files());
@@ -60,25 +73,85 @@ final class Play {
     ///
     /// @throws AssertionError if the node breaks a promise
     Outcome with(Combination fault) throws IOException {
+        Failure failure = fault.failure();
         scenario.prepare();
-        disk.inject(node, fault.mode(), fault.operation(), fault.pattern(node.directory()));
+        disk.inject(
+                node,
+                failure.mode(),
+                fault.operation(),
+                fault.occurrence(),
+                fault.pattern(node.directory()));
         scenario.begin();
         victim.awaitOrEnd("the scenario meets the fault", () -> hasFailed() || isOver());
-        if (fault.mode() == Mode.FILL && hasFailed()) {
-            int[] steps = {0};
-            victim.awaitOrEnd(
-                    "the scenario has run on the full disk",
-                    () -> steps[0]++ >= STEPS_WHILE_FULL || isOver());
+        if (hasFailed()) {
+            endure(failure);
         }
         disk.heal(node);
-        victim.awaitOrEnd("the node goes on or exits", this::isOver);
+        victim.awaitOrEnd(
+                "the node goes on or exits",
+                () -> (isDamagedAlone(failure) || isOver()) && servesAllWrites());
         Outcome outcome = hasFailed() ? Outcome.WENT_ON : Outcome.NOT_REACHED;
         if (victim.hasEnded()) {
-            assertClearExit(fault);
+            assertClearExit(failure);
             outcome = Outcome.EXITED;
         }
         restart();
         return outcome;
+    }
+
+    /// Goes on with the scenario for as long as the fault lasts.
+    private void endure(Failure failure) {
+        switch (failure) {
+            case EIO, SHORT -> {}
+            case ENOSPC -> takeSteps();
+            case BAD_SECTOR -> endureBadSector();
+            case HANG -> endureHang();
+        }
+    }
+
+    private void takeSteps() {
+        int[] steps = {0};
+        victim.awaitOrEnd(
+                "the scenario has run on the faulty disk",
+                () -> steps[0]++ >= STEPS_WHILE_FAULTY || isOver());
+    }
+
+    private void endureBadSector() {
+        if (scenario.endsDespiteBadSector()) {
+            victim.awaitOrEnd(
+                    "the node goes on or exits, while the sector stays bad",
+                    () -> isDamagedAlone(Failure.BAD_SECTOR) || isOver());
+        } else {
+            takeSteps();
+        }
+    }
+
+    private void endureHang() {
+        long releaseNanos = System.nanoTime() + HANG.toNanos();
+        boolean[] over = {false};
+        victim.awaitOrEnd(
+                "the call has hung for long enough",
+                () -> {
+                    if (System.nanoTime() - releaseNanos >= 0) {
+                        return true;
+                    }
+                    over[0] = over[0] || isOver();
+                    return false;
+                });
+        if (victim.hasServed()) {
+            // Each connection gets the next of the node's network threads.
+            for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+                Await.until(
+                        "the node answers /version while the call hangs",
+                        VERSION_LIMIT,
+                        () -> victim.hasEnded() || answersVersion(),
+                        victim::logTail);
+            }
+        }
+    }
+
+    private boolean answersVersion() {
+        return Http.get(node.clientUrl(false) + "/version").statusCode() == 200;
     }
 
     private boolean hasFailed() {
@@ -89,19 +162,42 @@ final class Play {
         return scenario.advance() && scenario.writes.put(scenario.writer());
     }
 
+    /// A sole member has no peer to repair it, so it takes no writes until it is started again.
+    private boolean isDamagedAlone(Failure failure) {
+        return failure == Failure.BAD_SECTOR
+                && scenario.cluster.size() == 1
+                && victim.countInLog(DAMAGED) > 0;
+    }
+
+    /// The restart could hide a loss, so the writes are also read before it. Only a damaged member
+    /// may refuse that.
+    private boolean servesAllWrites() {
+        try {
+            scenario.writes.assertAllAreIn(victim.client());
+        } catch (StatusRuntimeException e) {
+            if (victim.countInLog(DAMAGED) == 0 || !e.getMessage().contains(DAMAGED)) {
+                throw e;
+            }
+        }
+        return true;
+    }
+
     /// The last message must give the system's reason, and must say which disk has failed.
-    private void assertClearExit(Combination fault) {
-        assertThat(hasFailed() && fault.error() != null)
-                .as("the disk has reported an error before this exit:%n%s", victim.logTail())
+    private void assertClearExit(Failure failure) {
+        assertThat(hasFailed() && failure != Failure.SHORT)
+                .as("the disk has failed before this exit:%n%s", victim.logTail())
                 .isTrue();
         assertThat(victim.process().awaitExit(Victim.LIMIT))
                 .as("the status of this exit:%n%s", victim.logTail())
                 .isIn(EXIT_STATUSES);
-        assertThat(lastError())
-                .as("the last error")
-                .contains(fault.error())
-                .contains(node.directory().toString())
-                .doesNotContain(WRONG_DIAGNOSES);
+        var lastError = assertThat(lastError()).as("the last error");
+        if (failure.error() != null) {
+            lastError.contains(failure.error());
+        }
+        lastError.contains(node.directory().toString()).doesNotContain(WRONG_DIAGNOSES);
+        if (failure != Failure.BAD_SECTOR) {
+            lastError.doesNotContain(DIAGNOSES_OF_DAMAGE);
+        }
     }
 
     /// Returns the output from the message that explains the exit, or its end if there is none.

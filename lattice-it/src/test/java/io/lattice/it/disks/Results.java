@@ -7,31 +7,36 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Prints the outcome of each combination and the totals, and keeps both in a file. Thread-safe.
 final class Results {
-    private static final String ROW = "%-20s %9s %8s %7s %12s %7s";
+    private static final String ROW = "%-22s %9s %7s %8s %7s %12s %7s";
+
+    private record Case(ScenarioKind kind, Combination fault) {}
+
+    private record Played(Case what, Outcome outcome) {}
 
     private final Path file;
-    private final Map<ScenarioKind, Integer> recorded = new EnumMap<>(ScenarioKind.class);
-    private final Map<ScenarioKind, List<Outcome>> outcomes = new EnumMap<>(ScenarioKind.class);
+    private final List<Case> recorded = new ArrayList<>();
+    private final List<Played> played = new ArrayList<>();
 
     Results(Path file) {
         this.file = file;
     }
 
-    synchronized void recorded(ScenarioKind kind, int combinations) throws IOException {
-        recorded.put(kind, combinations);
-        outcomes.put(kind, new ArrayList<>());
-        print("%s has %d combinations".formatted(kind, combinations));
+    /// Notes the combinations of a scenario that the options allow.
+    synchronized void recorded(ScenarioKind kind, List<Combination> combinations)
+            throws IOException {
+        combinations.forEach(fault -> recorded.add(new Case(kind, fault)));
+        print("%s has %d combinations".formatted(kind, combinations.size()));
     }
 
     synchronized void add(ScenarioKind kind, Combination fault, Outcome outcome)
             throws IOException {
-        outcomes.get(kind).add(outcome);
+        played.add(new Played(new Case(kind, fault), outcome));
         print("%-11s %s %s".formatted(outcome, kind, fault));
     }
 
@@ -39,32 +44,52 @@ final class Results {
     synchronized String explain(ScenarioKind kind, Combination fault, Throwable failure)
             throws IOException {
         String text =
-                "scripts/try-disks --only '%s' %s%n%s%n"
-                        .formatted(fault, kind, failure.getMessage());
+                "scripts/try-disks --only '%s' --occurrence %d %s%n%s%n"
+                        .formatted(fault.name(), fault.occurrence(), kind, failure.getMessage());
         append(file.resolveSibling("failures.txt"), text);
         return text;
     }
 
     synchronized void summarize() throws IOException {
-        print(ROW.formatted("scenario", "recorded", "went on", "exited", "not reached", "broken"));
-        for (ScenarioKind kind : recorded.keySet()) {
-            printRow(kind.toString(), recorded.get(kind), outcomes.get(kind));
-        }
-        printRow(
-                "all",
-                recorded.values().stream().mapToInt(Integer::intValue).sum(),
-                outcomes.values().stream().flatMap(List::stream).toList());
+        printTable("scenario", each -> each.kind().toString());
+        printTable("operation", each -> each.fault().operation().toString());
+        printTable("failure", each -> each.fault().failure().toString());
+        printTable("occurrence", each -> each.fault().occurrence() == 1 ? "first" : "later");
+        print("");
+        printRow("all", _ -> true);
     }
 
-    private void printRow(String name, int combinations, List<Outcome> played) throws IOException {
+    private void printTable(String heading, Function<Case, String> row) throws IOException {
+        print("");
+        print(
+                ROW.formatted(
+                        heading,
+                        "recorded",
+                        "played",
+                        "went on",
+                        "exited",
+                        "not reached",
+                        "broken"));
+        for (String name : recorded.stream().map(row).distinct().sorted().toList()) {
+            printRow(name, each -> row.apply(each).equals(name));
+        }
+    }
+
+    private void printRow(String name, Predicate<Case> belongs) throws IOException {
+        List<Outcome> outcomes =
+                played.stream()
+                        .filter(each -> belongs.test(each.what()))
+                        .map(Played::outcome)
+                        .toList();
         print(
                 ROW.formatted(
                         name,
-                        combinations,
-                        Collections.frequency(played, Outcome.WENT_ON),
-                        Collections.frequency(played, Outcome.EXITED),
-                        Collections.frequency(played, Outcome.NOT_REACHED),
-                        Collections.frequency(played, Outcome.BROKEN)));
+                        recorded.stream().filter(belongs).count(),
+                        outcomes.size(),
+                        Collections.frequency(outcomes, Outcome.WENT_ON),
+                        Collections.frequency(outcomes, Outcome.EXITED),
+                        Collections.frequency(outcomes, Outcome.NOT_REACHED),
+                        Collections.frequency(outcomes, Outcome.BROKEN)));
     }
 
     private void print(String line) throws IOException {

@@ -61,6 +61,11 @@ abstract class Scenario implements AutoCloseable {
         return victim.client();
     }
 
+    /// Returns whether the scenario can end while one of its files has a bad sector.
+    boolean endsDespiteBadSector() {
+        return true;
+    }
+
     /// Checks the files of the killed victim, and removes what keeps it from its peers.
     void afterKill() throws IOException {}
 

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Keeps a scenario's servers from one play to the next, and replaces them after a play has failed.
 final class Stage implements AutoCloseable {
-    /// The plays within which an operation has to occur again.
-    private static final int PLAYS_MAX = 3;
-
     private final ScenarioKind kind;
     private final Path directory;
     private final DiskFaults disk;
@@ -30,9 +27,10 @@ final class Stage implements AutoCloseable {
 
     Outcome play(Combination fault) throws IOException {
         try {
-            Outcome outcome = Outcome.NOT_REACHED;
-            for (int i = 0; i < PLAYS_MAX && outcome == Outcome.NOT_REACHED; i++) {
-                outcome = new Play(scenario()).with(fault);
+            Outcome outcome = new Play(scenario()).with(fault);
+            if (fault.failure() == Failure.BAD_SECTOR && scenario().cluster.size() > 1) {
+                // The member may have repaired itself, which it does only once a day.
+                close();
             }
             return outcome;
         } catch (AssertionError | RuntimeException e) {

@@ -171,9 +171,15 @@ final class StartingNode {
             return saves == 2 && isSaved();
         }
 
+        /// The backup fails as long as it cannot read its folder, and nothing can repair that.
+        @Override
+        boolean endsDespiteBadSector() {
+            return false;
+        }
+
         private boolean isSaved() {
             return AdminGrpc.newBlockingStub(writer().channel())
-                    .withDeadlineAfter(Victim.LIMIT.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(Writes.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .backupStatus(BackupStatusRequest.getDefaultInstance())
                     .getTenantsList()
                     .stream()

@@ -28,6 +28,7 @@ final class Victim implements AutoCloseable {
     private List<String> command;
     private ServerProcess process;
     private int starts;
+    private boolean served;
 
     /// Takes the first node of a cluster, which must not start that node itself.
     Victim(TestCluster cluster, DiskFaults disk) {
@@ -69,6 +70,7 @@ final class Victim implements AutoCloseable {
     }
 
     void start() {
+        served = false;
         process =
                 ServerProcess.start(
                         node.name(),
@@ -93,10 +95,17 @@ final class Victim implements AutoCloseable {
 
     boolean serves() {
         try {
-            return client.linearizableProbe().getHeader().getRevision() > 0;
+            boolean serves = client.linearizableProbe().getHeader().getRevision() > 0;
+            served |= serves;
+            return serves;
         } catch (StatusRuntimeException notYet) {
             return false;
         }
+    }
+
+    /// Returns whether the current process was ever seen to [serve][#serves].
+    boolean hasServed() {
+        return served;
     }
 
     /// Waits for a condition, and fails at once if the process ends.

@@ -23,7 +23,8 @@ final class Writes {
     /// Three entries of this size fit into a segment of 4 MiB, and leave about 70 KB.
     static final int BALLAST_BYTES = 1_375_000;
 
-    private static final long TIMEOUT_SECONDS = 3;
+    static final long TIMEOUT_SECONDS = 3;
+
     private static final Pattern KEY = Pattern.compile("written/\\d{7}");
 
     private final List<String> acknowledged = new ArrayList<>();
