@@ -16,6 +16,10 @@ import java.util.stream.Stream;
 final class Selection {
     static final long SEED = CommitSeed.of("file faults");
 
+    /// Chooses the occurrences. It does not follow the commit, so that CI plays only what a plain run
+    /// of `scripts/try-disks` plays, and a commit does not fail for a bug that was always there.
+    private static final long OCCURRENCE_SEED = Long.getLong("lattice.seed", 1);
+
     /// How many combinations the seed chooses in each scenario.
     private static final int SHARE = Integer.getInteger("lattice.disks.share", 1);
 
@@ -77,7 +81,7 @@ final class Selection {
         if (!OCCURRENCE.isEmpty()) {
             return IntStream.of(Integer.parseInt(OCCURRENCE));
         }
-        double fraction = fraction(kind + " " + last.name() + " occurrence");
+        double fraction = fraction(OCCURRENCE_SEED, kind + " " + last.name() + " occurrence");
         if (last.failure() == Failure.HANG || count == 1) {
             // Hangs take longest to play, and would otherwise be half of all combinations.
             return IntStream.of(1 + (int) (fraction * count));
@@ -88,11 +92,11 @@ final class Selection {
     /// A later occurrence keeps its rank if the recording has a few more operations.
     private static double rank(ScenarioKind kind, Combination fault) {
         boolean chosenBySeed = OCCURRENCE.isEmpty() && fault.occurrence() > 1;
-        return fraction(kind + " " + (chosenBySeed ? fault.name() + " later" : fault));
+        return fraction(SEED, kind + " " + (chosenBySeed ? fault.name() + " later" : fault));
     }
 
-    private static double fraction(String name) {
-        return new SplittableRandom(SEED * 31 + name.hashCode()).nextDouble();
+    private static double fraction(long seed, String name) {
+        return new SplittableRandom(seed * 31 + name.hashCode()).nextDouble();
     }
 
     /// Returns the allowed combinations that this run plays.
