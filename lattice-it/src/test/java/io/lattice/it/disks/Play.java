@@ -19,6 +19,7 @@ final class Play {
     private static final List<Integer> EXIT_STATUSES = List.of(1, 2, 70);
 
     private static final String DAMAGED = "is damaged";
+    private static final String DAMAGED_AGAIN = "does not repair itself again";
 
     /// Words that would send an operator the wrong way, as no file is taken or misplaced.
     private static final String[] WRONG_DIAGNOSES = {"another process", "NullPointerException"};
@@ -89,7 +90,7 @@ final class Play {
         disk.heal(node);
         victim.awaitOrEnd(
                 "the node goes on or exits",
-                () -> (isDamagedAlone(failure) || isOver()) && servesAllWrites());
+                () -> (staysDamaged(failure) || isOver()) && servesAllWrites(failure));
         Outcome outcome = hasFailed() ? Outcome.WENT_ON : Outcome.NOT_REACHED;
         if (victim.hasEnded()) {
             assertClearExit(failure);
@@ -120,7 +121,7 @@ final class Play {
         if (scenario.endsDespiteBadSector()) {
             victim.awaitOrEnd(
                     "the node goes on or exits, while the sector stays bad",
-                    () -> isDamagedAlone(Failure.BAD_SECTOR) || isOver());
+                    () -> staysDamaged(Failure.BAD_SECTOR) || isOver());
         } else {
             takeSteps();
         }
@@ -162,20 +163,24 @@ final class Play {
         return scenario.advance() && scenario.writes.put(scenario.writer());
     }
 
-    /// A sole member has no peer to repair it, so it takes no writes until it is started again.
-    private boolean isDamagedAlone(Failure failure) {
-        return failure == Failure.BAD_SECTOR
-                && scenario.cluster.size() == 1
-                && victim.countInLog(DAMAGED) > 0;
+    /// A member takes no writes until its next start if it has no peer to repair it, or if a sector
+    /// is bad right after the scenario's own repair.
+    private boolean staysDamaged(Failure failure) {
+        if (failure != Failure.BAD_SECTOR) {
+            return false;
+        }
+        return scenario.cluster.size() == 1
+                ? victim.countInLog(DAMAGED) > 0
+                : scenario.damagesAFile() && victim.countInLog(DAMAGED_AGAIN) > 0;
     }
 
-    /// The restart could hide a loss, so the writes are also read before it. Only a damaged member
-    /// may refuse that.
-    private boolean servesAllWrites() {
+    /// The restart could hide a loss, so the writes are also read before it. Only a member that
+    /// stays damaged may refuse that.
+    private boolean servesAllWrites(Failure failure) {
         try {
             scenario.writes.assertAllAreIn(victim.client());
         } catch (StatusRuntimeException e) {
-            if (victim.countInLog(DAMAGED) == 0 || !e.getMessage().contains(DAMAGED)) {
+            if (!staysDamaged(failure) || !e.getMessage().contains(DAMAGED)) {
                 throw e;
             }
         }
@@ -195,7 +200,7 @@ final class Play {
             lastError.contains(failure.error());
         }
         lastError.contains(node.directory().toString()).doesNotContain(WRONG_DIAGNOSES);
-        if (failure != Failure.BAD_SECTOR) {
+        if (failure != Failure.BAD_SECTOR && !scenario.damagesAFile()) {
             lastError.doesNotContain(DIAGNOSES_OF_DAMAGE);
         }
     }

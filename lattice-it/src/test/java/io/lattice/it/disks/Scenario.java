@@ -66,6 +66,11 @@ abstract class Scenario implements AutoCloseable {
         return true;
     }
 
+    /// Returns whether the scenario itself damages a file, which the victim may then report.
+    boolean damagesAFile() {
+        return false;
+    }
+
     /// Checks the files of the killed victim, and removes what keeps it from its peers.
     void afterKill() throws IOException {}
 

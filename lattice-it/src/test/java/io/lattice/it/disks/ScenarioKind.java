@@ -9,6 +9,7 @@ enum ScenarioKind {
     TAKEOVER(StartingNode.Takeover::new),
     RESTORE(RestoredNode.FromSnapshot::new),
     INSTALLATION(NodeInGroup.Installation::new),
+    REPAIR(Repair::new),
     FIRST_START(StartingNode.FirstStart::new),
     RESTART(StartingNode.Restart::new),
     BACKUP_RESTORE(RestoredNode.FromBackup::new),
@@ -35,7 +36,7 @@ enum ScenarioKind {
                 .findAny()
                 .orElseThrow(() ->
                         new IllegalArgumentException(
-                                "found the scenario '%s'; allowed are %s"
+                                "unknown scenario \"%s\": expected one of %s"
                                         .formatted(name, Arrays.toString(values()))));
     }
 

@@ -1,0 +1,108 @@
+package io.lattice.it.disks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.StatusRuntimeException;
+import io.lattice.it.cluster.TestCluster;
+import io.lattice.proto.etcdserverpb.DefragmentRequest;
+import io.lattice.proto.etcdserverpb.HashKVRequest;
+import io.lattice.proto.etcdserverpb.HashKVResponse;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.TableFile;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// A bit flips in a follower's history. The follower finds it, and replaces its store by the
+/// leader's checkpoint.
+final class Repair extends GroupScenario {
+    private static final String REPAIRED = "has repaired its store";
+
+    /// A byte in the first block of a table.
+    private static final int FLIPPED_BYTE = 10;
+
+    Repair(Site site) {
+        super(site, "", false);
+    }
+
+    @Override
+    void prepare() throws IOException {
+        makeLeader(PEER);
+        // A member repairs itself only once a day, unless it forgets the last time.
+        victim.kill();
+        TestCluster.deleteTree(group().resolve("repaired"));
+        victim.startAndAwait();
+        makeLeader(PEER);
+        victim.await("it has a history", () -> writes.put(victim.client(), 5));
+        // This writes a new table, which is in no cache.
+        var _ =
+                victim.client()
+                        .maintenance(Victim.LIMIT.toSeconds())
+                        .defragment(DefragmentRequest.getDefaultInstance());
+    }
+
+    private Path group() throws IOException {
+        return FileTrees.list(victim.node().directory().resolve("data/groups")).getFirst();
+    }
+
+    @Override
+    void begin() throws IOException {
+        try (RandomAccessFile table = new RandomAccessFile(history().toFile(), "rw")) {
+            table.seek(FLIPPED_BYTE);
+            int intact = table.read();
+            table.seek(FLIPPED_BYTE);
+            table.write(intact ^ 1);
+        }
+    }
+
+    /// Returns the newest table of the column family `events`, which the table's properties name.
+    private Path history() throws IOException {
+        Path database = group().resolve("db");
+        for (Path file : FileTrees.list(database).stream().sorted().toList().reversed()) {
+            if (TableFile.isTable(file)
+                    && Files.readString(file, StandardCharsets.ISO_8859_1).contains("nameevents")) {
+                return file;
+            }
+        }
+        throw new IOException(database + " has no table of the history");
+    }
+
+    @Override
+    boolean advance() {
+        return writes.put(cluster.client(PEER))
+                && hasLeadersHistory()
+                && victim.countInLog(REPAIRED) > 0;
+    }
+
+    /// Reads the victim's whole history, which also makes it find the damage.
+    private boolean hasLeadersHistory() {
+        try {
+            HashKVResponse own = hash(VICTIM, 0);
+            HashKVResponse leaders = hash(PEER, own.getHashRevision());
+            assertThat(own.getHash()).as("the hash of the history").isEqualTo(leaders.getHash());
+            return victim.serves();
+        } catch (StatusRuntimeException notYet) {
+            return false;
+        }
+    }
+
+    private HashKVResponse hash(int node, long revision) {
+        return cluster.client(node)
+                .maintenance(Writes.TIMEOUT_SECONDS)
+                .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
+    }
+
+    @Override
+    boolean damagesAFile() {
+        return true;
+    }
+
+    /// The victim may have ended before its repair, or before it has found the damage.
+    @Override
+    void restart() throws IOException {
+        super.restart();
+        victim.await("its store is intact", this::hasLeadersHistory);
+    }
+}
