@@ -8,14 +8,14 @@ import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.disks.Play.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/// Records one scenario, and plays its chosen combinations one by one. One thread at a time may use
-/// it.
-final class Enumeration implements AutoCloseable {
+/// Records one scenario, and plays its chosen combinations one by one. Thread-safe, if each thread
+/// uses a stage of its own.
+final class Enumeration {
     /// The plays within which an operation has to occur again.
     private static final int PLAYS_MAX = 3;
 
@@ -34,33 +34,53 @@ final class Enumeration implements AutoCloseable {
     }
 
     private final ScenarioKind kind;
-    private final Stage stage;
+    private final Run run;
     private final Results results;
-    private final Queue<Combination> pending = new ArrayDeque<>();
-    private final List<String> broken = new ArrayList<>();
-    private boolean recorded;
+    private final Queue<Combination> pending = new ConcurrentLinkedQueue<>();
+    private final Queue<String> broken = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger setUps = new AtomicInteger();
+    private volatile boolean recorded;
 
     Enumeration(ScenarioKind kind, Run run) {
         this.kind = kind;
-        this.stage = new Stage(kind, run.directory(), run.disk());
+        this.run = run;
         this.results = run.results();
     }
 
+    Stage newStage() {
+        return new Stage(kind, this::newSite);
+    }
+
+    private Scenario.Site newSite() {
+        String name = "%s-%d".formatted(kind, setUps.incrementAndGet());
+        return new Scenario.Site(run.directory().resolve(name), run.disk());
+    }
+
+    /// Returns whether every chosen combination has been played or is being played.
     boolean isOver() {
         return recorded && pending.isEmpty();
     }
 
-    /// Records the scenario at the first call, and plays one combination at each later one.
-    void advance() throws IOException {
-        if (recorded) {
-            play(pending.remove());
-        } else {
-            record();
+    /// Plays the next combination, if there is one. The first call records the scenario before that.
+    void playNext(Stage stage) throws IOException {
+        recordOnce(stage);
+        Combination next = pending.poll();
+        if (next != null) {
+            play(stage, next);
         }
     }
 
-    private void record() throws IOException {
-        recorded = true;
+    private synchronized void recordOnce(Stage stage) throws IOException {
+        if (!recorded) {
+            try {
+                record(stage);
+            } finally {
+                recorded = true;
+            }
+        }
+    }
+
+    private void record(Stage stage) throws IOException {
         List<Combination> all = stage.record();
         assertThat(all).as("the operations of " + kind).isNotEmpty();
         if (Selection.ALWAYS.containsKey(kind)) {
@@ -71,7 +91,7 @@ final class Enumeration implements AutoCloseable {
         pending.addAll(Selection.share(kind, allowed));
     }
 
-    private void play(Combination chosen) throws IOException {
+    private void play(Stage stage, Combination chosen) throws IOException {
         Combination fault = chosen;
         try {
             Outcome outcome = stage.play(fault);
@@ -93,11 +113,5 @@ final class Enumeration implements AutoCloseable {
     /// Returns the explanation of each promise that was broken so far.
     List<String> broken() {
         return List.copyOf(broken);
-    }
-
-    /// Stops the servers. The next play sets up new ones.
-    @Override
-    public void close() throws IOException {
-        stage.close();
     }
 }

@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -25,9 +26,9 @@ class FileFaultsSample {
     private static final int LANES = Integer.getInteger("lattice.disks.lanes", 1);
 
     /// Each turn sets up new servers, so a longer run has longer turns.
-    private static final int STEPS_PER_TURN = Math.clamp(MINUTES / 8, 3, 15);
+    private static final int PLAYS_PER_TURN = Math.clamp(MINUTES / 6, 5, 20);
 
-    private final Queue<Enumeration> waiting = new ConcurrentLinkedQueue<>();
+    private final Queue<Enumeration> waiting = new ArrayDeque<>();
     private final long deadlineNanos = System.nanoTime() + Duration.ofMinutes(MINUTES).toNanos();
 
     @Test
@@ -54,24 +55,24 @@ class FileFaultsSample {
     }
 
     private Void playTurns() throws IOException {
-        for (Enumeration next = waiting.poll(); next != null && hasTime(); next = waiting.poll()) {
-            playTurn(next);
-            if (!next.isOver()) {
-                waiting.add(next);
+        for (Enumeration next = nextTurn(); next != null && hasTime(); next = nextTurn()) {
+            try (Stage stage = next.newStage()) {
+                for (int i = 0; i < PLAYS_PER_TURN && hasTime() && !next.isOver(); i++) {
+                    next.playNext(stage);
+                }
             }
         }
         return null;
     }
 
-    private void playTurn(Enumeration enumeration) throws IOException {
-        try (enumeration) {
-            for (int steps = 0; hasTime() && !enumeration.isOver(); steps++) {
-                if (steps >= STEPS_PER_TURN && !waiting.isEmpty()) {
-                    return;
-                }
-                enumeration.advance();
-            }
+    /// Returns the unfinished scenario that has waited longest, which another lane may be playing too.
+    private synchronized @Nullable Enumeration nextTurn() {
+        waiting.removeIf(Enumeration::isOver);
+        Enumeration next = waiting.poll();
+        if (next != null) {
+            waiting.add(next);
         }
+        return next;
     }
 
     private boolean hasTime() {

@@ -31,12 +31,14 @@ class FileFaultsTest {
     @ParameterizedTest
     @MethodSource("io.lattice.it.disks.Selection#scenarios")
     void aNodeGoesOnOrExitsAndLosesNothing(ScenarioKind kind) throws IOException {
-        try (Enumeration enumeration = new Enumeration(kind, run)) {
-            while (!enumeration.isOver()) {
-                enumeration.advance();
-            }
+        Enumeration enumeration = new Enumeration(kind, run);
 
-            assertThat(enumeration.broken()).as("broken promises").isEmpty();
+        try (Stage stage = enumeration.newStage()) {
+            while (!enumeration.isOver()) {
+                enumeration.playNext(stage);
+            }
         }
+
+        assertThat(enumeration.broken()).as("broken promises").isEmpty();
     }
 }

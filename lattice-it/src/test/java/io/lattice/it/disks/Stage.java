@@ -1,24 +1,21 @@
 package io.lattice.it.disks;
 
-import io.lattice.it.cluster.DiskFaults;
 import io.lattice.it.disks.Play.Outcome;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a scenario's servers from one play to the next, and replaces them after a play has failed.
 final class Stage implements AutoCloseable {
     private final ScenarioKind kind;
-    private final Path directory;
-    private final DiskFaults disk;
+    private final Supplier<Scenario.Site> sites;
     private @Nullable Scenario scenario;
-    private int setUps;
 
-    Stage(ScenarioKind kind, Path directory, DiskFaults disk) {
+    /// @param sites supplies an unused site for each set of servers
+    Stage(ScenarioKind kind, Supplier<Scenario.Site> sites) {
         this.kind = kind;
-        this.directory = directory;
-        this.disk = disk;
+        this.sites = sites;
     }
 
     List<Combination> record() throws IOException {
@@ -41,8 +38,7 @@ final class Stage implements AutoCloseable {
 
     private Scenario scenario() throws IOException {
         if (scenario == null) {
-            Path own = directory.resolve("%s-%d".formatted(kind, ++setUps));
-            scenario = kind.create(new Scenario.Site(own, disk));
+            scenario = kind.create(sites.get());
             scenario.setUp();
         }
         return scenario;
