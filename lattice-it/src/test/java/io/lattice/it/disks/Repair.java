@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.proto.etcdserverpb.DefragmentRequest;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.statemachine.storage.FileTrees;
@@ -36,11 +35,7 @@ final class Repair extends GroupScenario {
         victim.startAndAwait();
         makeLeader(PEER);
         victim.await("it has a history", () -> writes.put(victim.client(), 5));
-        // This writes a new table, which is in no cache.
-        var _ =
-                victim.client()
-                        .maintenance(Victim.LIMIT.toSeconds())
-                        .defragment(DefragmentRequest.getDefaultInstance());
+        victim.rewriteTables();
     }
 
     private Path group() throws IOException {

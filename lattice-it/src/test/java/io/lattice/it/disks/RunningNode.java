@@ -1,5 +1,6 @@
 package io.lattice.it.disks;
 
+import io.lattice.proto.etcdserverpb.HashKVRequest;
 import java.io.IOException;
 
 /// The scenarios of a lone node that serves writes.
@@ -87,6 +88,31 @@ final class RunningNode {
         boolean advance() throws IOException {
             return isPurged()
                     || (writes.put(writer()) && Writes.ballast(writer(), 5) && isPurged());
+        }
+    }
+
+    /// The node reads its history from tables that are in no cache.
+    static final class Scan extends Scenario {
+        Scan(Site site) {
+            super(site, 1, "");
+        }
+
+        @Override
+        String files() {
+            return victim.node().directory() + "/data/*.sst";
+        }
+
+        @Override
+        void prepare() {
+            victim.await("it has a history", () -> writes.put(writer(), 5));
+            victim.rewriteTables();
+        }
+
+        @Override
+        boolean advance() {
+            return writer().maintenance(Writes.TIMEOUT_SECONDS)
+                    .hashKV(HashKVRequest.getDefaultInstance())
+                    .hasHeader();
         }
     }
 

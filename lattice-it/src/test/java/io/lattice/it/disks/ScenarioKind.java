@@ -22,7 +22,8 @@ enum ScenarioKind {
     CANDIDACY(site -> new NodeInGroup.Election(site, GroupScenario.VICTIM)),
     FLUSH(RunningNode.Flush::new),
     NEW_SEGMENT(RunningNode.NewSegment::new),
-    PURGE(RunningNode.Purge::new);
+    PURGE(RunningNode.Purge::new),
+    SCAN(RunningNode.Scan::new);
 
     private final Function<Scenario.Site, Scenario> factory;
 

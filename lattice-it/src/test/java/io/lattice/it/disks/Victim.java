@@ -9,6 +9,7 @@ import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
+import io.lattice.proto.etcdserverpb.DefragmentRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,6 +125,13 @@ final class Victim implements AutoCloseable {
     void startAndAwait() {
         start();
         await("it serves", this::serves);
+    }
+
+    /// Makes the node write its store to new tables, which are in no cache.
+    void rewriteTables() {
+        var _ =
+                client.maintenance(LIMIT.toSeconds())
+                        .defragment(DefragmentRequest.getDefaultInstance());
     }
 
     String logTail() {
