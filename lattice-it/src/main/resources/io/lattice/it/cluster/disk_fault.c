@@ -140,8 +140,10 @@ static void spoil_sector(const struct call *read) {
     if (syscall(SYS_fstat, read->fd, &file) < 0 || fcntl(read->fd, F_DUPFD_CLOEXEC, 0) < 0) {
         abort();
     }
+    /* No byte behind the end is on the disk, so a read at the end spoils the last one. */
+    off_t bad = first_byte(read) < file.st_size ? first_byte(read) : file.st_size - 1;
     char line[128];
-    snprintf(line, sizeof line, "unreadable read 1 %lu %lu %ld\n", file.st_dev, file.st_ino, first_byte(read));
+    snprintf(line, sizeof line, "unreadable read 1 %lu %lu %ld\n", file.st_dev, file.st_ino, bad);
     replace_rule(line);
 }
 
