@@ -23,6 +23,9 @@ final class Selection {
     /// How many combinations the seed chooses in each scenario.
     private static final int SHARE = Integer.getInteger("lattice.disks.share", 1);
 
+    /// A share of one, as in CI, chooses a hang this many times less often, because it takes long.
+    private static final int HANG_RARITY = 4;
+
     /// The names of the scenarios to play, separated by commas; all if it is empty.
     private static final String SCENARIOS = System.getProperty("lattice.disks.scenarios", "");
 
@@ -92,7 +95,8 @@ final class Selection {
     /// A later occurrence keeps its rank if the recording has a few more operations.
     private static double rank(ScenarioKind kind, Combination fault) {
         boolean chosenBySeed = OCCURRENCE.isEmpty() && fault.occurrence() > 1;
-        return fraction(SEED, kind + " " + (chosenBySeed ? fault.name() + " later" : fault));
+        double rank = fraction(SEED, kind + " " + (chosenBySeed ? fault.name() + " later" : fault));
+        return SHARE == 1 && fault.failure() == Failure.HANG ? HANG_RARITY * rank : rank;
     }
 
     private static double fraction(long seed, String name) {
