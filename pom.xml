@@ -492,8 +492,6 @@
               <configuration>
                 <skip>${lattice.tests.joined}</skip>
                 <redirectTestOutputToFile>true</redirectTestOutputToFile>
-                <!-- FairFailures says which failures count all the same. -->
-                <rerunFailingTestsCount>1</rerunFailingTestsCount>
                 <systemPropertyVariables>
                   <lattice.notes>${maven.multiModuleProjectDirectory}/target/test-run</lattice.notes>
                 </systemPropertyVariables>

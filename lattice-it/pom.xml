@@ -112,7 +112,7 @@
       </activation>
       <dependencies>
         <dependency>
-          <!-- For FairFailures. -->
+          <!-- For the listeners ClassCosts and FailedTests. -->
           <groupId>io.lattice</groupId>
           <artifactId>lattice-statemachine</artifactId>
           <version>${project.version}</version>
