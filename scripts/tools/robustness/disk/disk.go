@@ -1,5 +1,5 @@
 // Package disk has what a node's files are on: a file system of its own that can be full, and, for servers that call the C
-// library, syncs that are slow, fail or hang, and power cuts that take back what wasn't synced.
+// library, syncs that are slow, fail or hang, a bad sector, and power cuts that take back what wasn't synced.
 package disk
 
 import (
@@ -17,6 +17,8 @@ import (
 const (
 	roomy     = "4g"
 	pageBytes = 4096
+	// controlBytes is the size of struct control in preload/disk.c.
+	controlBytes = 32
 )
 
 // What a sync does, as preload/disk.c has it.
@@ -45,12 +47,15 @@ func New(folder string) (*Disk, error) {
 	if err := unix.Mount("disk", d.Data, "tmpfs", 0, "size="+roomy); err != nil {
 		return nil, fmt.Errorf("%s can't be mounted: %w", d.Data, err)
 	}
-	file, err := os.OpenFile(filepath.Join(d.control, "control"), os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return nil, err
+	return d, d.openControl()
+}
+
+// openControl creates the control file of a disk without faults.
+func (d *Disk) openControl() (err error) {
+	if d.file, err = os.Create(filepath.Join(d.control, "control")); err != nil {
+		return err
 	}
-	d.file = file
-	return d, d.set(works, 0)
+	return d.file.Truncate(controlBytes)
 }
 
 // Environment of processes that have preload/disk.c loaded: without, only the disk's room can be changed.

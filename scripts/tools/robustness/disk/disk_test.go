@@ -19,8 +19,10 @@ os.pwrite(f, b"b" * 100, 50)
 os.write(f, b"c" * 5000)
 `
 
-// TestOnlyWhatWasSyncedIsSure needs a C compiler and python3, and uses the folder's own file system.
-func TestOnlyWhatWasSyncedIsSure(t *testing.T) {
+// preloaded returns a disk on the temporary folder's own file system, and a function that runs a Python program
+// on one of its files. It needs a C compiler and python3.
+func preloaded(t *testing.T) (*Disk, func(program, file string) string) {
+	t.Helper()
 	folder := t.TempDir()
 	library := filepath.Join(folder, "disk.so")
 	if output, err := exec.Command("gcc", "-shared", "-fPIC", "-o", library, "../preload/disk.c", "-ldl").CombinedOutput(); err != nil {
@@ -32,15 +34,29 @@ func TestOnlyWhatWasSyncedIsSure(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(d.control, "control"), make([]byte, 16), 0o644); err != nil {
+	if err := d.openControl(); err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(d.Data, "file")
-	command := exec.Command("python3", "-c", writer, file)
-	command.Env = append(append(os.Environ(), "LD_PRELOAD="+library), d.Environment()...)
-	if output, err := command.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, output)
+	t.Cleanup(func() {
+		if err := d.file.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return d, func(program, file string) string {
+		command := exec.Command("python3", "-c", program, file)
+		command.Env = append(append(os.Environ(), "LD_PRELOAD="+library), d.Environment()...)
+		output, err := command.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, output)
+		}
+		return string(output)
 	}
+}
+
+func TestOnlyWhatWasSyncedIsSure(t *testing.T) {
+	d, python := preloaded(t)
+	file := filepath.Join(d.Data, "file")
+	python(writer, file)
 	unsynced, err := d.unsynced()
 	if err != nil || len(unsynced) != 1 {
 		t.Fatalf("%v, %v", unsynced, err)

@@ -1,13 +1,14 @@
 /*
- * Loaded into a server before the C library (LD_PRELOAD): a disk whose syncs can be slow, fail or hang, and that remembers what
- * was there before each write that is not synced yet, so that a power cut can take it back.
+ * Loaded into a server before the C library (LD_PRELOAD): a disk whose syncs can be slow, fail or hang, that can have a bad sector,
+ * and that remembers what was there before each write that is not synced yet, so that a power cut can take it back.
  *
- * ROBUSTNESS_DISK names a folder. Its file "control" begins with two 64-bit numbers in the machine's byte order, which take
- * effect at once: what a sync does (0 works, 1 fails with EIO, 2 doesn't return before that changes) and how many microseconds
- * it takes longer. The folder "undo" gets a file for each inode that has unsynced writes, named by its number, and for the time
- * of a sync another one with a dot and a number behind that. ROBUSTNESS_DATA names any file of the file system that is meant.
+ * ROBUSTNESS_DISK names a folder. Its file "control" has four 64-bit numbers in the machine's byte order, which take effect at
+ * once: what a sync does (0 works, 1 fails with EIO, 2 doesn't return before that changes), how many microseconds it takes
+ * longer, the inode with the bad sector (0 for none), and the offset of a byte in that sector. The folder "undo" gets a file for
+ * each inode that has unsynced writes, named by its number, and for the time of a sync another one with a dot and a number
+ * behind that. ROBUSTNESS_DATA names any file of the file system that is meant.
  *
- * What is done to folders counts as durable at once.
+ * What is done to folders counts as durable at once. Mapped memory and vectored reads do not meet the bad sector.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -19,16 +20,24 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
+/* It is a macro in optimized builds. */
+#undef fread_unlocked
+
 enum { WORKS, FAILS, HANGS };
+enum { SECTOR_BYTES = 512 };
 
 struct control {
     volatile int64_t sync;
     volatile int64_t delay_us;
+    volatile uint64_t bad_inode;
+    volatile int64_t bad_offset;
 };
 
 /* One for each write, followed by `kept` bytes that the write replaces. Bytes beyond the old size, or all zero, aren't kept. */
@@ -113,7 +122,7 @@ static void note(int fd, off_t offset, size_t length) {
         snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
         int reader = open(link, O_RDONLY | O_CLOEXEC);
         old = malloc(length);
-        ssize_t read = reader < 0 || old == NULL ? 0 : pread(reader, old, length, offset);
+        ssize_t read = reader < 0 || old == NULL ? 0 : syscall(SYS_pread64, reader, old, length, offset);
         if (reader >= 0) {
             close(reader);
         }
@@ -215,3 +224,69 @@ static int sync_with(int (*real)(int), int fd) {
 int fsync(int fd) { return sync_with(real_fsync, fd); }
 
 int fdatasync(int fd) { return sync_with(real_fdatasync, fd); }
+
+static int has_bad_sector(int fd, struct stat *file) {
+    int before = errno;
+    int has = control->bad_inode != 0 && is_data(fd, file) && file->st_ino == control->bad_inode;
+    errno = before;
+    return has;
+}
+
+/*
+ * Shortens a read so that it ends before the bad sector, as Linux does. Returns 0 and sets errno if the read begins in that sector.
+ * A null offset stands for the descriptor's position.
+ */
+static int limit_read(int fd, const off_t *offset, size_t *length) {
+    struct stat file;
+    if (*length == 0 || !has_bad_sector(fd, &file)) {
+        return 1;
+    }
+    off_t from = offset == NULL ? lseek(fd, 0, SEEK_CUR) : *offset;
+    off_t sector = control->bad_offset / SECTOR_BYTES * SECTOR_BYTES;
+    if (from < 0 || from >= file.st_size || from >= sector + SECTOR_BYTES) {
+        return 1;
+    }
+    if (from >= sector) {
+        errno = EIO;
+        return 0;
+    }
+    if (*length > (size_t)(sector - from)) {
+        *length = sector - from;
+    }
+    return 1;
+}
+
+/* These need no pointers from begin(), because other libraries may read before it has run. */
+ssize_t read(int fd, void *bytes, size_t length) { return limit_read(fd, NULL, &length) ? syscall(SYS_read, fd, bytes, length) : -1; }
+
+ssize_t pread(int fd, void *bytes, size_t length, off_t offset) {
+    return limit_read(fd, &offset, &length) ? syscall(SYS_pread64, fd, bytes, length, offset) : -1;
+}
+
+ssize_t pread64(int fd, void *bytes, size_t length, off_t offset) { return pread(fd, bytes, length, offset); }
+
+ssize_t sendfile(int to, int fd, off_t *offset, size_t length) {
+    return limit_read(fd, offset, &length) ? syscall(SYS_sendfile, to, fd, offset, length) : -1;
+}
+
+ssize_t sendfile64(int to, int fd, off_t *offset, size_t length) { return sendfile(to, fd, offset, length); }
+
+ssize_t copy_file_range(int fd, off_t *offset, int to, off_t *to_offset, size_t length, unsigned int flags) {
+    return limit_read(fd, offset, &length) ? syscall(SYS_copy_file_range, fd, offset, to, to_offset, length, flags) : -1;
+}
+
+/* RocksDB reads CURRENT and the MANIFEST by this function, whose own calls of read() stay inside the C library. */
+size_t fread_unlocked(void *items, size_t size, size_t count, FILE *stream) {
+    struct stat file;
+    if (size == 0 || !has_bad_sector(fileno(stream), &file)) {
+        return fread(items, size, count, stream);
+    }
+    off_t from = ftello(stream);
+    size_t length = size * count;
+    size_t got = limit_read(fileno(stream), &from, &length) ? fread(items, size, length / size, stream) : 0;
+    if (got < count && !feof(stream)) {
+        stream->_flags |= _IO_ERR_SEEN;
+        errno = EIO;
+    }
+    return got;
+}
