@@ -192,7 +192,7 @@ func newConditions(s settings, random, further *rand.Rand) conditions {
 		c.setup.Source = s.controlPlane
 		c.setup.TenantSpecs = append(c.setup.TenantSpecs, adoptingTenants()...)
 	}
-	c.faults = allowed(fault.Names(c.setup), s.faults)
+	c.faults = slices.DeleteFunc(allowed(fault.Names(c.setup), s.faults), func(name string) bool { return slices.Contains(s.except, name) })
 	if c.has(rogueTenant) {
 		c.abuses = allowed(rogue.Names(c.setup), s.abuses)
 	}
@@ -236,6 +236,9 @@ func allowed(possible, wanted []string) []string {
 // tenant in its first group, so it excludes moves too.
 func (c conditions) meet(s settings) bool {
 	if c.has(resizing) && (c.has(users) || c.has(moves)) || c.has(relays) && (c.has(groups) || c.setup.Size < 3) {
+		return false
+	}
+	if s.status && len(c.faults) == 0 {
 		return false
 	}
 	return len(c.faults) >= len(s.faults) && len(c.abuses) >= len(s.abuses)

@@ -81,6 +81,22 @@ func TestRelaysGetThreeFixedNodesWithMovesAndKeepTheirDisks(t *testing.T) {
 	}
 }
 
+func TestOnlyGroupsWithThreeVotersAreDamaged(t *testing.T) {
+	for _, c := range clustersOf(t, parsed(t, "--preload disk.so --faults flipped-bit,bad-sector")) {
+		if c.has(resizing) || c.has(relays) || c.setup.Size < 3 {
+			t.Fatalf("a cluster has %v and the faults %v", c, c.faults)
+		}
+	}
+}
+
+func TestNoClusterGetsAnExceptedFault(t *testing.T) {
+	for _, c := range clustersOf(t, parsed(t, "--without operator --except kill")) {
+		if slices.Contains(c.faults, "kill") || !slices.Contains(c.faults, "pause") {
+			t.Fatalf("a cluster has the faults %v", c.faults)
+		}
+	}
+}
+
 func TestWrongOptionsAreRefused(t *testing.T) {
 	for options, message := range map[string]string{
 		"--with fog":                              `unknown condition "fog"`,
@@ -100,6 +116,8 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 		"--etcd --with operator":                  `unknown condition "operator"`,
 		"--adoption --with tls":                   "--adoption needs Lattice",
 		"--steps nap":                             `unknown step "nap"`,
+		"--except fog":                            `unknown fault "fog"`,
+		"--faults kill --except kill":             "both name the fault kill",
 		"--nodes 4":                               "--nodes is 4",
 		"--kill-at noon":                          `unknown step "noon"`,
 		"--kill-side left":                        `unknown side "left"`,

@@ -34,6 +34,7 @@ func (d diagnosed) play(_ settings, seed uint64) *result {
 	r := &result{seed: seed, nodes: d.size(), plan: []fault.Planned{{Fault: f, Lasts: time.Since(began)}}}
 	if err == nil {
 		healed := time.Now()
+		r.failed(d.awaitRepair(ctx, fault.DamageOf(r.plan)))
 		r.failed(d.cluster.Recover(ctx, d.cluster.Tenants))
 		r.recovery = time.Since(healed)
 		err = d.await(ctx, "after", func(findings []string) bool {
@@ -45,6 +46,14 @@ func (d diagnosed) play(_ settings, seed uint64) *result {
 	}
 	r.took = time.Since(began)
 	return r
+}
+
+// awaitRepair also ends the warning about the repair, which would last for a day.
+func (d diagnosed) awaitRepair(ctx context.Context, damage *fault.Damage) error {
+	if _, err := damage.AwaitRepair(ctx, d.cluster); err != nil {
+		return err
+	}
+	return damage.Forget(ctx, d.cluster, d.cluster.Tenants)
 }
 
 // write keeps the disks and the backup in use.

@@ -70,6 +70,8 @@ func (r *result) failed(err error) {
 		r.broke("nothing stale is called linearizable", err)
 	case is[*cluster.VotersError](err):
 		r.broke("a member's voters are those of its log", err)
+	case is[*fault.StoreError](err):
+		r.broke("only faults damage a store, and it is repaired", err)
 	case is[*resize.LostError](err):
 		r.broke("a promotion keeps the member's data", err)
 	case is[*workload.RevisionError](err):

@@ -64,6 +64,10 @@ func (r *round) run(ctx context.Context) {
 	}
 	if err == nil {
 		r.examine(ctx)
+		err = fault.CheckStores(r.cluster, fault.DamageOf(r.plan))
+	}
+	if err == nil && len(r.violations) == 0 {
+		err = fault.DamageOf(r.plan).Forget(ctx, r.cluster, r.checkedTenants())
 	}
 	if err == nil && len(r.violations) == 0 && r.conditions.has(withBackup) {
 		err = r.strike(ctx)
@@ -381,9 +385,15 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// recover waits until every node serves reads and writes of every tenant, and the sweep has
-// ended. The callers take their time until then.
+// recover waits until no store is damaged, every node serves reads and writes of every tenant, and
+// the sweep has ended. The callers take their time until then.
 func (r *round) recover(ctx context.Context, healed time.Time, sweep *task) error {
+	unnoticed, err := fault.DamageOf(r.plan).AwaitRepair(ctx, r.cluster)
+	if err != nil {
+		return err
+	}
+	// The time until the detection has a limit of its own.
+	healed = later(healed, unnoticed)
 	if err := r.cluster.Recover(ctx, r.checkedTenants()); err != nil {
 		return err
 	}

@@ -38,7 +38,9 @@ type settings struct {
 	with, without []string
 	// faults and abuses are the kinds to choose from; nil allows all.
 	faults, abuses []string
-	resize         resize.Choices
+	// except are the kinds of faults that no round has.
+	except []string
+	resize resize.Choices
 	// steps are the operator's procedures to choose from; nil allows all.
 	steps []string
 	// older is the program from which the operator upgrades each cluster, or empty.
@@ -52,7 +54,7 @@ type settings struct {
 }
 
 // shaping are the options that a command has to repeat to play the same rounds.
-var shaping = []string{"etcd", "nodes", "faults", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "status", "adoption"}
+var shaping = []string{"etcd", "nodes", "faults", "except", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "status", "adoption"}
 
 func parse(arguments []string) (settings, error) {
 	var s settings
@@ -71,6 +73,7 @@ func parse(arguments []string) (settings, error) {
 	libraries := flags.String("preload", "", "compiled disk.c and wall_clock.c, separated by a comma, for faults of disks and clocks")
 	newer := flags.String("newer", "", "folder with the classes of a newer version, for upgrades")
 	faults := flags.String("faults", "", "which faults there may be, separated by commas, or none; all that can be if left out")
+	except := flags.String("except", "", "faults that no round has, separated by commas")
 	with := flags.String("with", "", "conditions that every cluster has, separated by commas")
 	without := flags.String("without", "", "conditions that no cluster has, separated by commas, or all: all that --with doesn't name")
 	abuses := flags.String("abuses", "", "how the rogue tenant may misbehave, separated by commas; implies --with rogue-tenant")
@@ -112,7 +115,7 @@ func parse(arguments []string) (settings, error) {
 	if s.server, err = newServer(*program, *etcd, words(*libraries), words(*newer)); err != nil {
 		return s, err
 	}
-	if err := errors.Join(s.setFaults(*faults), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses), s.setSteps(*steps)); err != nil {
+	if err := errors.Join(s.setFaults(*faults, *except), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses), s.setSteps(*steps)); err != nil {
 		return s, err
 	}
 	if s.status {
@@ -142,13 +145,17 @@ func newServer(program string, etcd bool, libraries, newer []string) (cluster.Se
 	return cluster.Lattice{Launcher: path, Libraries: libraries, Newer: strings.Join(newer, ":")}, nil
 }
 
-func (s *settings) setFaults(list string) error {
+func (s *settings) setFaults(list, except string) error {
+	s.faults, s.except = words(list), words(except)
 	if list == "none" {
 		s.faults = []string{}
-		return nil
 	}
-	s.faults = words(list)
-	return known("fault", fault.Names(cluster.Setup{Server: s.server, Size: 3, Backup: true}), s.faults...)
+	for _, name := range s.except {
+		if slices.Contains(s.faults, name) {
+			return fmt.Errorf("--faults and --except both name the fault %s", name)
+		}
+	}
+	return known("fault", fault.Names(cluster.Setup{Server: s.server, Size: 3, Backup: true}), slices.Concat(s.faults, s.except)...)
 }
 
 func (s *settings) setResizing(join, killAt, side string) error {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/move"
 )
 
@@ -51,14 +52,14 @@ type total struct {
 	// delay is that of the latest arrival.
 	delay time.Duration
 
-	sizes, conditions, faults, changes, kills, abuses, steps, arrivals, switches tally
+	sizes, conditions, faults, changes, kills, abuses, steps, arrivals, switches, damages tally
 }
 
 func newTotal(s settings) *total {
 	t := &total{
 		product: s.server.Name(), began: time.Now(),
 		sizes: tally{}, conditions: tally{}, faults: tally{}, changes: tally{}, kills: tally{}, abuses: tally{}, steps: tally{},
-		arrivals: tally{}, switches: tally{},
+		arrivals: tally{}, switches: tally{}, damages: tally{},
 	}
 	for _, name := range conditionNames(s.server) {
 		t.conditions[name] = 0
@@ -78,6 +79,9 @@ func (t *total) add(r *result, c conditions) {
 	t.conditions.add(c.names...)
 	for _, planned := range r.plan {
 		t.faults.add(planned.Name())
+	}
+	if damage := fault.DamageOf(r.plan); damage != nil {
+		t.damages.add(damage.Stages()...)
 	}
 	if r.resize != nil {
 		t.changes.add(string(r.resize.Kind))
@@ -111,6 +115,10 @@ func (t *total) String() string {
 	}
 	if t.conditions[lateBytes] > 0 {
 		text += fmt.Sprintf("late arrivals %d, after up to %.0f s: %v\n", t.arrivals.sum(), t.delay.Seconds(), t.arrivals)
+	}
+	if d := t.damages; len(d) > 0 {
+		text += fmt.Sprintf("damages: injected %d, detected %d, repaired %d, kills during a repair %d\n",
+			d[fault.Injected], d[fault.Detected], d[fault.Repaired], d[fault.Interrupted])
 	}
 	if len(t.switches) > 0 {
 		text += fmt.Sprintf("switches: %v\n", t.switches)

@@ -19,9 +19,10 @@ const (
 	reportedName    = 1
 	reportedMembers = 7
 
-	memberNode     = 1
-	memberListener = 3
-	memberResponds = 4
+	memberNode          = 1
+	memberListener      = 3
+	memberResponds      = 4
+	memberSicknessCause = 7
 )
 
 // voterName tells a running voter from a former Raft identity of the same node, which never responds.
@@ -32,8 +33,8 @@ func voterName(node string, responds bool) string {
 	return node + " (silent)"
 }
 
-// reportedVoters returns the sorted results of voterName for each group that the node is running.
-func (n *Node) reportedVoters(ctx context.Context) (map[string][]string, error) {
+// reportedMembers returns the MemberReports of each group that the node is running.
+func (n *Node) reportedMembers(ctx context.Context) (map[string][]message.Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	status, err := message.Call(ctx, n.probe(), "/lattice.inspect.v1.Inspect/Status")
@@ -44,12 +45,23 @@ func (n *Node) reportedVoters(ctx context.Context) (map[string][]string, error) 
 	if err != nil {
 		return nil, err
 	}
-	reports := map[string][]string{}
+	members := map[string][]message.Message{}
 	for _, group := range groups {
-		members, err := group.Messages(reportedMembers)
-		if err != nil {
+		if members[group.Text(reportedName)], err = group.Messages(reportedMembers); err != nil {
 			return nil, err
 		}
+	}
+	return members, nil
+}
+
+// reportedVoters returns the sorted results of voterName for each group that the node is running.
+func (n *Node) reportedVoters(ctx context.Context) (map[string][]string, error) {
+	groups, err := n.reportedMembers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	reports := map[string][]string{}
+	for group, members := range groups {
 		var voters []string
 		for _, member := range members {
 			if member.Number(memberListener) == 0 {
@@ -57,7 +69,7 @@ func (n *Node) reportedVoters(ctx context.Context) (map[string][]string, error) 
 			}
 		}
 		slices.Sort(voters)
-		reports[group.Text(reportedName)] = voters
+		reports[group] = voters
 	}
 	return reports, nil
 }

@@ -74,6 +74,9 @@ func canUpgrade(setup cluster.Setup) bool { return setup.Spares == 0 && setup.Se
 
 func canRelapse(setup cluster.Setup) bool { return dispensable(setup) && preloads(setup) }
 
+// canDamage leaves each group a majority of intact voters. Only Lattice has preloads, and only Lattice repairs its stores.
+func canDamage(setup cluster.Setup) bool { return canLoseDisk(setup) && preloads(setup) }
+
 func hasBackup(setup cluster.Setup) bool { return setup.Backup }
 
 var kinds = []faultKind{
@@ -97,6 +100,8 @@ var kinds = []faultKind{
 	{"exchange", 1, newExchange, canExchange, true},
 	{"upgrade", 2, newUpgrade, canUpgrade, true},
 	{"backup-outage", 4, newBackupOutage, hasBackup, false},
+	{"flipped-bit", 2, newFlippedBit, canDamage, true},
+	{"bad-sector", 2, newBadSector, canDamage, true},
 }
 
 // Names of the kinds that can befall a cluster.

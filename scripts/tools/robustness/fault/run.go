@@ -17,6 +17,13 @@ type step struct {
 
 func (p Planned) steps() []step {
 	end := p.After + p.Lasts
+	if damage, damages := p.Fault.(*Damage); damages {
+		steps := []step{{p.After, p.Begin}, {end, p.End}}
+		for at := p.After + repairPoll; at < end; at += repairPoll {
+			steps = append(steps, step{at, damage.interrupt})
+		}
+		return steps
+	}
 	recurring, recurs := p.Fault.(*intermittent)
 	if !recurs {
 		return []step{{p.After, p.Begin}, {end, p.End}}

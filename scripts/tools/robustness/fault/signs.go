@@ -16,6 +16,8 @@ const (
 	badLink = `Node VICTIM (is sick|runs, but cannot|gets no response)|no response from .*VICTIM|` + silence
 	lateOne = `round trips? between .*VICTIM`
 	slowOne = `Node VICTIM is sick: its disk|(disk of|fsyncs on) node VICTIM`
+	// The repair of a small store is usually complete before the next look.
+	damagedOne = `Node VICTIM (has a|repaired its) damaged store`
 )
 
 // signs has, for each kind of fault, the findings of `lattice status` that name it.
@@ -33,6 +35,8 @@ var signs = map[string]string{
 	"exchange":      silence,
 	"upgrade":       `different builds`,
 	"backup-outage": `The backup of tenant \S+ fails`,
+	"flipped-bit":   damagedOne,
+	"bad-sector":    damagedOne,
 }
 
 // Noticeable draws a fault of one kind that exceeds the limits of `lattice status`.
@@ -55,6 +59,12 @@ func Noticeable(random *rand.Rand, size int, name string) Fault {
 		if f.ahead.Abs() < time.Minute {
 			f.ahead = time.Minute
 		}
+	case *Damage:
+		// A table may be compacted away unnoticed.
+		if f.preferred == tables {
+			f.preferred = manifests
+		}
+		f.restarts, f.killAfter = false, 0
 	case *upgrade:
 		f.count = 1
 		return rolledBack{f}

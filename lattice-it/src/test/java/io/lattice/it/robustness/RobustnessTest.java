@@ -33,6 +33,12 @@ class RobustnessTest {
 
     private static final String HEAVY = String.join(",", HEAVY_ROUNDS);
 
+    /// Beside other conditions, their detection can take minutes, so they have rounds of their own too.
+    private static final String DAMAGES = "flipped-bit,bad-sector";
+
+    /// Its round and the next one have both kinds of damage, in a file that is soon verified.
+    private static final long DAMAGES_SEED = 2;
+
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
     @Test
@@ -70,12 +76,21 @@ class RobustnessTest {
         play(2, "--adoption", "--patience=4m");
     }
 
+    @Test
+    void damagedStoresAreRepairedUnderLoad() throws IOException {
+        playFrom(DAMAGES_SEED, 2, "--faults=" + DAMAGES, "--without=all", "--nodes=3");
+    }
+
     private static void play(int rounds, String... options) throws IOException {
+        playFrom(ROUNDS_OF_A_CLUSTER * CommitSeed.of(""), rounds, "--except=" + DAMAGES, options);
+    }
+
+    private static void playFrom(long seed, int rounds, String faults, String... options)
+            throws IOException {
         Path directory = ServerFolder.of("robustness");
         Path program = directory.resolve("lattice/bin/lattice");
         Files.createDirectories(program.getParent());
         Launcher.write(program);
-        long seed = ROUNDS_OF_A_CLUSTER * CommitSeed.of("");
 
         List<String> command =
                 new ArrayList<>(
@@ -85,7 +100,8 @@ class RobustnessTest {
                                 Tools.root().resolve("scripts/robustness").toString(),
                                 "--rounds=" + rounds,
                                 "--seed=" + seed,
-                                "--dir=" + directory));
+                                "--dir=" + directory,
+                                faults));
         command.addAll(List.of(options));
 
         Command.Result played = Command.run(LIMIT, command);
