@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +56,7 @@ class RepairUnderLoadTest {
     private static final String OLDER = System.getProperty("lattice.repair.older", "");
 
     private static final Duration LIMIT = Duration.ofSeconds(120).plusSeconds(MEGABYTES);
+    private static final int SMALL_MEGABYTES_MAX = 16;
     private static final int VALUE_BYTES = 10_000;
     private static final int VICTIM = 0;
     private static final int SECOND_VICTIM = 1;
@@ -86,11 +88,11 @@ class RepairUnderLoadTest {
             for (StoreFile file : StoreFile.values()) {
                 plain.add(new Case(leads, file, Mishap.NONE));
             }
-            mishaps.add(new Case(leads, StoreFile.KEYS, Mishap.KILLED));
+            mishaps.add(new Case(leads, StoreFile.EVENTS, Mishap.KILLED));
             mishaps.add(new Case(leads, StoreFile.MANIFEST, Mishap.KILLED));
             mishaps.add(new Case(leads, StoreFile.EVENTS, Mishap.LEADER_KILLED));
             if (OLDER.isEmpty()) {
-                mishaps.add(new Case(leads, StoreFile.KEYS, Mishap.SECOND_MEMBER_DAMAGED));
+                mishaps.add(new Case(leads, StoreFile.MANIFEST, Mishap.SECOND_MEMBER_DAMAGED));
             }
         }
         if (ONLY == null) {
@@ -157,11 +159,7 @@ class RepairUnderLoadTest {
         long firstTerm = cluster.client(HEALTHY).status().getRaftTerm();
         List<CheckingClient> clients = startClients();
 
-        for (Map.Entry<Integer, StoreFile> victim : victims.entrySet()) {
-            var _ = victim.getValue().flipIn(group(victim.getKey()).resolve("db"));
-        }
-        victims.keySet().forEach(this::provoke);
-        await("the damage is found", () -> has(VICTIM, "damaged") || has(VICTIM, "repaired"));
+        damage(victims, played.mishap() != Mishap.NONE || MEGABYTES > SMALL_MEGABYTES_MAX);
         long foundNanos = System.nanoTime();
         Set<Integer> harmed = new HashSet<>(victims.keySet());
         interfere(played.mishap(), harmed);
@@ -228,14 +226,40 @@ class RepairUnderLoadTest {
         return clients;
     }
 
-    /// The verification in the background takes minutes for a large store. A defragmentation reads most
-    /// files at once, and leaves a store that cannot apply entries.
-    private void provoke(int node) {
-        if (MEGABYTES > 16) {
-            var _ =
-                    MaintenanceGrpc.newFutureStub(cluster.client(node).channel())
-                            .defragment(DefragmentRequest.getDefaultInstance());
-        }
+    /// Flips bits, and returns when each member has found its damage.
+    ///
+    /// @param urgent whether a defragmentation is to meet the damage. The verification in the background
+    ///     takes minutes for a large store, and does not find two damages at the same time
+    private void damage(Map<Integer, StoreFile> victims, boolean urgent) {
+        Map<Integer, Path> flipped = new HashMap<>();
+        await(
+                "the damage is found",
+                () -> {
+                    boolean found = true;
+                    for (int node : victims.keySet()) {
+                        if (has(node, "damaged") || has(node, "repaired")) {
+                            continue;
+                        }
+                        found = false;
+                        // A compaction may replace a table from its cached blocks. A repair leaves
+                        // the marker first.
+                        if (!flipped.containsKey(node)
+                                || (!Files.exists(flipped.get(node))
+                                        && !has(node, "damaged")
+                                        && !has(node, "repaired"))) {
+                            StoreFile kind = victims.get(node);
+                            flipped.put(node, kind.flipIn(group(node).resolve("db")));
+                            if (urgent
+                                    && (kind == StoreFile.EVENTS || kind == StoreFile.MANIFEST)) {
+                                var _ =
+                                        MaintenanceGrpc.newFutureStub(
+                                                        cluster.client(node).channel())
+                                                .defragment(DefragmentRequest.getDefaultInstance());
+                            }
+                        }
+                    }
+                    return found;
+                });
     }
 
     private void interfere(Mishap mishap, Set<Integer> harmed) {
