@@ -48,11 +48,12 @@ record Combination(Operation operation, String kind, Failure failure, int occurr
         return new Combination(operation, kind, failure, other);
     }
 
-    /// Returns whether this is a look-up, a bad sector, a hang or a later occurrence.
+    /// Returns whether this is a look-up, a bad sector, a hang, a kill or a later occurrence.
     boolean isExtended() {
         return LOOK_UPS.contains(operation)
                 || failure == Failure.BAD_SECTOR
                 || failure == Failure.HANG
+                || failure == Failure.KILL
                 || occurrence > 1;
     }
 

@@ -11,7 +11,10 @@ enum Failure {
     ENOSPC("ENOSPC", Mode.FILL, "No space left on device"),
     SHORT("short", Mode.SHORT, null),
     BAD_SECTOR("bad-sector", Mode.BAD_SECTOR, "Input/output error"),
-    HANG("hang", Mode.HANG, null);
+    HANG("hang", Mode.HANG, null),
+
+    /// The process is killed just before the operation.
+    KILL("kill", Mode.HANG, null);
 
     private final String text;
     private final Mode mode;
@@ -27,8 +30,8 @@ enum Failure {
     static List<Failure> of(Operation operation) {
         return switch (operation) {
             case OPEN, STAT, LIST, MMAP -> List.of(EIO, HANG);
-            case CREATE, FSYNC, RENAME, LINK, UNLINK, TRUNCATE -> List.of(EIO, ENOSPC, HANG);
-            case WRITE -> List.of(EIO, ENOSPC, SHORT, HANG);
+            case CREATE, FSYNC, RENAME, LINK, UNLINK, TRUNCATE -> List.of(EIO, ENOSPC, HANG, KILL);
+            case WRITE -> List.of(EIO, ENOSPC, SHORT, HANG, KILL);
             case READ -> List.of(EIO, ENOSPC, BAD_SECTOR, HANG);
             case ANY -> throw new IllegalArgumentException("a recording names each operation");
         };

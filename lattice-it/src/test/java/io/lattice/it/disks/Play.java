@@ -88,6 +88,10 @@ final class Play {
             endure(failure);
         }
         disk.heal(node);
+        if (failure == Failure.KILL && hasFailed()) {
+            restart();
+            return Outcome.EXITED;
+        }
         victim.awaitOrEnd(
                 "the node goes on or exits",
                 () -> (staysDamaged(failure) || isOver()) && servesAllWrites(failure));
@@ -107,6 +111,7 @@ final class Play {
             case ENOSPC -> takeSteps();
             case BAD_SECTOR -> endureBadSector();
             case HANG -> endureHang();
+            case KILL -> victim.kill();
         }
     }
 

@@ -69,6 +69,7 @@ final class Selection {
     /// @param recorded the last occurrence of each combination
     static List<Combination> allowed(ScenarioKind kind, List<Combination> recorded) {
         return recorded.stream()
+                .filter(last -> last.failure() != Failure.KILL || kind == ScenarioKind.REPAIR)
                 .filter(last -> ONLY.test(kind + " " + last.name()))
                 .flatMap(last -> occurrences(kind, last).mapToObj(last::at))
                 .filter(fault -> !EXTENDED || fault.isExtended())
