@@ -158,7 +158,7 @@ public final class GroupHealth {
     /// Returns whether a majority of the voters runs, but none with an intact store can be elected.
     boolean isNeededAsLeader() {
         GroupPicture group = picture;
-        return group != null && !group.lacksMajority() && group.intactCandidates().isEmpty();
+        return group != null && group.needsDamagedLeader();
     }
 
     /// Returns whether it is known that too few voters run to elect a leader.
@@ -167,12 +167,14 @@ public final class GroupHealth {
         return group != null && group.lacksMajority();
     }
 
-    /// Returns whether another voter may have an intact store and be running.
+    /// Returns whether another voter runs, and is not known to have a damaged store. Without health
+    /// reports, only a leader is known to run.
     public boolean hasIntactPeer() {
         GroupPicture group = picture;
-        return group == null
-                ? view.voters().all().stream().anyMatch(id -> !id.equals(view.raftId()))
-                : group.others().stream().anyMatch(other -> !other.isDamaged());
+        String leader = view.leader();
+        return view.voters().all().stream()
+                .filter(id -> !id.equals(view.raftId()) && !isDamaged(id))
+                .anyMatch(id -> group == null ? id.equals(leader) : group.self().reaches(id));
     }
 
     /// Sets the callback that runs after each assessment, several times a second. It must not block.

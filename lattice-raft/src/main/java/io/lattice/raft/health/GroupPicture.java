@@ -113,13 +113,19 @@ record GroupPicture(Voters voters, Member self, long fsyncMs, List<Member> other
                 .toList();
     }
 
-    /// Returns whether too few voters run to elect a leader.
+    /// Returns whether too few voters respond to elect a leader. They need not send reports.
     boolean lacksMajority() {
-        return !voters.isMajority(survivors().stream().map(Member::id).toList());
+        return !voters.isMajority(voters.all().stream().filter(self::reaches).toList());
+    }
+
+    /// Returns whether a majority has reported, and none of them with an intact store can be elected.
+    boolean needsDamagedLeader() {
+        return voters.isMajority(survivors().stream().map(Member::id).toList())
+                && intactCandidates().isEmpty();
     }
 
     /// Returns the members with intact stores whose logs are long enough to win an election.
-    List<Member> intactCandidates() {
+    private List<Member> intactCandidates() {
         List<Member> survivors = survivors();
         return survivors.stream()
                 .filter(candidate -> !candidate.isDamaged() && canWin(candidate, survivors))

@@ -20,7 +20,9 @@ import io.lattice.proto.peer.WriteCatalogRequest;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.polls.PeriodicTask;
+import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.statemachine.storage.DamagedFileException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -146,9 +148,7 @@ public final class OwnCatalog implements FollowedCatalog {
     @Override
     public void start() throws IOException, InterruptedException {
         GroupHandle member = firstGroup.get();
-        if (member != null) {
-            takeUpStored(member);
-        } else {
+        if (member == null || !tookUpStored(member)) {
             catchUp();
         }
         if (member != null && life.isNew() && manifest.current().groups().size() > 1) {
@@ -157,6 +157,20 @@ public final class OwnCatalog implements FollowedCatalog {
         }
         manifest.startSaving();
         polling.startNow();
+    }
+
+    /// Returns false if the member's store is damaged or is being replaced, and another member can be asked.
+    private boolean tookUpStored(GroupHandle member) throws IOException {
+        try {
+            takeUpStored(member);
+            return true;
+        } catch (DamagedFileException | StoreUnavailableException e) {
+            if (!member.health().hasIntactPeer()) {
+                throw e;
+            }
+            LOG.debug("this node's own member cannot read the catalog", e);
+            return false;
+        }
     }
 
     private void takeUpStored(GroupHandle member) throws IOException {
@@ -276,6 +290,7 @@ public final class OwnCatalog implements FollowedCatalog {
         CatalogManifest.Held held = manifest.held();
         return member == null
                 || member.relayTarget() != null
+                || member.health().isDamaged()
                 || !held.copy().getLife().equals(life.current())
                 || !manifest.rivals().isEmpty()
                 || held.manifest().groups().size() > 1

@@ -13,6 +13,7 @@ import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
@@ -20,9 +21,11 @@ import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -69,6 +72,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private static final CompletableFuture<Message> APPLIED =
             CompletableFuture.completedFuture(Message.EMPTY);
 
+    private static final Duration DELIVERY_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration DELIVERY_POLL = Duration.ofMillis(2);
+
     private final Path dataDirectory;
     private final CheckpointStorage storage;
     private final LogExtent log;
@@ -89,6 +95,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private volatile boolean closing;
     private volatile boolean released;
     private volatile boolean installing;
+
+    /// The last entry that Ratis has delivered, whether it was applied or skipped.
+    private volatile long delivered = -1;
 
     /// Whether the store is to be replaced by a rebuilt one, and not by a snapshot in Ratis' folder.
     private volatile boolean rebuilt;
@@ -173,10 +182,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Frees the disk space of the deleted and compacted data of a keyspace (one tenant's key-value
     /// store), including the space held by checkpoints. May take a long time.
     ///
-    /// @throws io.lattice.statemachine.storage.NoRoomException if the disk is too full to begin
+    /// @throws NoRoomException if the disk is too full to begin
     public void reclaim(int keyspace) throws IOException {
         StateStore current = store();
         try (Activity.Run run = Activity.DEFRAGMENTATION.begin()) {
+            // An erasure must reach the evidence even if the rest has to wait for room.
             repairs.deleteSample();
             current.requireRoomToReclaim(keyspace);
             current.flush();
@@ -302,6 +312,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private void resumeAtCheckpoint() {
         SnapshotInfo newest = storage.getLatestSnapshot();
         setLastAppliedTermIndex(newest == null ? TermIndex.INITIAL_VALUE : newest.getTermIndex());
+        delivered = appliedIndex();
     }
 
     private long appliedIndex() {
@@ -329,6 +340,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     }
 
     private void noteCommitted(LogPosition position) {
+        delivered = position.index();
         CommitMark mark = committed;
         if (mark != null) {
             mark.advance(position.index());
@@ -575,7 +587,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         @Override
         public void rebuild(CheckpointStorage.@Nullable Checkpoint base) throws IOException {
             try {
-                rebuild.build(base, raftLog());
+                awaitDelivery(rebuild.build(base, raftLog()));
                 rebuilt = true;
                 SnapshotInstallation.reload(division());
             } catch (IOException | RuntimeException e) {
@@ -583,6 +595,23 @@ public final class LatticeStateMachine extends BaseStateMachine {
                 storage.discardNewDatabase();
                 throw e;
             }
+        }
+
+        /// Ratis will continue after the new store's last entry. A configuration before that entry is
+        /// stored only when the apply thread passes it.
+        private void awaitDelivery(long index) throws IOException {
+            long deadline = System.nanoTime() + DELIVERY_PATIENCE.toNanos();
+            while (delivered < index) {
+                if (released || System.nanoTime() - deadline > 0) {
+                    throw new IOException("the apply thread has not reached entry " + index);
+                }
+                LockSupport.parkNanos(DELIVERY_POLL.toNanos());
+            }
+        }
+
+        @Override
+        public void requireRoomForCopy() throws IOException {
+            NoRoomException.require(dataDirectory, storage.databaseBytes(), "the new store");
         }
     }
 

@@ -77,6 +77,9 @@ final class LiveStore {
             // verification may be long ago.
             opened.close();
             newest.get().verify();
+            if (damage.isMarked()) {
+                damage.beginRepair(storage.database());
+            }
             storage.replaceDatabase(newest.get());
             opened = opener.get();
         }
@@ -95,7 +98,9 @@ final class LiveStore {
     void replace(boolean rebuilt) throws IOException {
         close();
         boolean damaged = damage.isFound();
-        damage.beginRepair();
+        if (damaged) {
+            damage.beginRepair(storage.database());
+        }
         if (rebuilt) {
             storage.adoptNewDatabase();
         } else {

@@ -134,11 +134,13 @@ final class StoreDamage {
     }
 
     /// Keeps the evidence, before the damaged database is replaced.
-    void beginRepair() {
+    void beginRepair(Path database) {
         Found damage = found.get();
-        if (damage != null) {
-            record.begin(damage.cause());
-        }
+        record.begin(
+                damage == null
+                        ? new DamagedFileException(
+                                database, "an earlier process has logged the finding", null)
+                        : damage.cause());
     }
 
     /// Forgets the damage, because the open database has passed a verification.

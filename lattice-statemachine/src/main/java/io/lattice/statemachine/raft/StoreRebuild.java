@@ -3,7 +3,6 @@ package io.lattice.statemachine.raft;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
-import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
@@ -45,13 +44,12 @@ record StoreRebuild(
     /// Builds the database that [CheckpointStorage#adoptNewDatabase] then puts into place.
     ///
     /// @param base a verified checkpoint, or null to replay the whole log
-    void build(@Nullable Checkpoint base, RaftLog log) throws IOException {
+    /// @return the index of the last entry in that database
+    long build(@Nullable Checkpoint base, RaftLog log) throws IOException {
         long last = log.getLastCommittedIndex();
         long first = base == null ? 0 : base.position().index() + 1;
         requireContinued(log, first - 1);
-        if (base == null) {
-            NoRoomException.require(storage.database(), storage.databaseBytes(), "the new store");
-        }
+
         Path database = storage.beginNewDatabase(base);
         boolean hasState = base != null;
         // The live store still has its caches.
@@ -74,6 +72,7 @@ record StoreRebuild(
         if (!hasState) {
             throw new IOException("no write is known to be committed yet");
         }
+        return Math.max(last, first - 1);
     }
 
     private List<LogEntryProto> read(RaftLog log, long first, long last) throws IOException {

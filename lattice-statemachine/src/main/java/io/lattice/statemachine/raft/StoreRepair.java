@@ -79,6 +79,9 @@ public final class StoreRepair {
 
         RaftLog log() throws IOException;
 
+        /// Throws unless the disk has room for another store of the present size.
+        void requireRoomForCopy() throws IOException;
+
         /// Builds a new store, and hands it to the apply thread. The member must be stalled.
         ///
         /// @param base a verified checkpoint, or null to replay the whole log
@@ -227,6 +230,7 @@ public final class StoreRepair {
         try {
             if (isDue()) {
                 StoreRebuild.requireContinued(member.log(), -1);
+                member.requireRoomForCopy();
                 rebuild(null);
             }
         } catch (IOException | RuntimeException e) {
@@ -262,7 +266,13 @@ public final class StoreRepair {
             return reply;
         } catch (IOException | RuntimeException e) {
             noteFailure(e);
-            throw e;
+            if (member.log().getLastCommittedIndex()
+                    < request.getSnapshotChunk().getTermIndex().getIndex()) {
+                throw e;
+            }
+            // Ratis finds the snapshot needless. After an error, a leader of version 0.5.0 would
+            // keep trying, and send no entries meanwhile.
+            return receiver.receive(request, ratis);
         } finally {
             askNanos = System.nanoTime() + ASK_PAUSE.toNanos();
         }
@@ -330,7 +340,7 @@ public final class StoreRepair {
         failure = reason;
     }
 
-    /// Forgets the attempts, because the store has been replaced. Called on the apply thread.
+    /// Forgets the progress and the last failure, because the store has been replaced. Called on the apply thread.
     void reset() {
         failure = null;
         progress = WAITING;
