@@ -25,7 +25,7 @@ final class Enumeration {
         static Run begin() {
             Path directory = ServerFolder.of("FileFaultsTest");
             TestCluster.deleteTree(directory);
-            System.out.println("file faults: seed " + Selection.SEED);
+            System.out.println("file faults: seed " + FaultSelection.SEED);
             return new Run(
                     directory,
                     DiskFaults.create(directory),
@@ -83,12 +83,12 @@ final class Enumeration {
     private void record(Stage stage) throws IOException {
         List<Combination> all = stage.record();
         assertThat(all).as("the operations of " + kind).isNotEmpty();
-        if (Selection.ALWAYS.containsKey(kind)) {
-            assertThat(all).map(Combination::name).contains(Selection.ALWAYS.get(kind));
+        if (FaultSelection.ALWAYS.containsKey(kind)) {
+            assertThat(all).map(Combination::name).contains(FaultSelection.ALWAYS.get(kind));
         }
-        List<Combination> allowed = Selection.allowed(kind, all);
+        List<Combination> allowed = FaultSelection.allowed(kind, all);
         results.recorded(kind, allowed);
-        pending.addAll(Selection.share(kind, allowed));
+        pending.addAll(FaultSelection.share(kind, allowed));
     }
 
     private void play(Stage stage, Combination chosen) throws IOException {
@@ -100,7 +100,7 @@ final class Enumeration {
                 fault = fault.at(Math.min(fault.occurrence(), fault.occurrence() / 2 + 1));
                 outcome = stage.play(fault);
             }
-            if (Selection.isAlwaysPlayed(kind, fault)) {
+            if (FaultSelection.isAlwaysPlayed(kind, fault)) {
                 assertThat(outcome).isNotEqualTo(Outcome.NOT_REACHED);
             }
             results.add(kind, fault, outcome);

@@ -36,7 +36,9 @@ class FileFaultsSample {
             throws IOException, InterruptedException, ExecutionException {
         Enumeration.Run run = Enumeration.Run.begin();
         List<Enumeration> all =
-                Selection.scenarios().stream().map(kind -> new Enumeration(kind, run)).toList();
+                FaultSelection.scenarios().stream()
+                        .map(kind -> new Enumeration(kind, run))
+                        .toList();
         waiting.addAll(all);
 
         List<Future<Void>> lanes;

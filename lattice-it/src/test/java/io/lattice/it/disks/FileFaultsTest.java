@@ -29,7 +29,7 @@ class FileFaultsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("io.lattice.it.disks.Selection#scenarios")
+    @MethodSource("io.lattice.it.disks.FaultSelection#scenarios")
     void aNodeGoesOnOrExitsAndLosesNothing(ScenarioKind kind) throws IOException {
         Enumeration enumeration = new Enumeration(kind, run);
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /// Chooses the scenarios and the combinations of a run, by the seed and the options of
 /// `scripts/try-disks`.
-final class Selection {
+final class FaultSelection {
     static final long SEED = CommitSeed.of("file faults");
 
     /// Chooses the occurrences. It does not follow the commit, so that CI plays only what a plain run
@@ -55,7 +55,7 @@ final class Selection {
                     ScenarioKind.VOTE,
                     "write wal/ID/current/raft-meta.tmp ENOSPC");
 
-    private Selection() {}
+    private FaultSelection() {}
 
     static List<ScenarioKind> scenarios() {
         return SCENARIOS.isEmpty()
