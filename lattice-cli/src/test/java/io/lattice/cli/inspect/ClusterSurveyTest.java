@@ -101,6 +101,12 @@ final class ClusterSurveyTest {
                                                 .getMembersBuilder(1)
                                                 .setSicknessCause("damaged")
                                                 .setSickness("000012.sst is damaged."),
+                                report ->
+                                        report.getGroupsBuilder(0)
+                                                .getMembersBuilder(1)
+                                                .setSicknessCause("damaged")
+                                                .setSickness("000012.sst is damaged.")
+                                                .setRepair("repeated"),
                                 report -> report.setManifestState("Cached"),
                                 report -> report.setManifestRefused(true),
                                 report ->
