@@ -88,10 +88,10 @@ class EveryFileFlippedTest {
         flipOwnFiles(cluster, cluster.makeLeader(VICTIM));
     }
 
-    /// RocksDB's files are the same under both programs.
+    /// RocksDB's files are the same under both programs. A repair would hide which flips are detected.
     @Test
     void inTheStore() throws IOException {
-        TestCluster cluster = start("store", new LatticeKind());
+        TestCluster cluster = start("store", new LatticeKind("[raft]\nself_repair = false\n"));
 
         flipStore(cluster, follower(cluster));
         flipStore(cluster, cluster.makeLeader(VICTIM));

@@ -192,6 +192,9 @@ public final class LogRepair {
                 return 0;
             }
             scan = SegmentScan.of(segment, bytes, first, known);
+            if (scan.records() > 0) {
+                SegmentScan.requireHeader(segment, bytes);
+            }
         }
         if (scan.torn()) {
             LOG.warn("{}: cutting off an incomplete write at byte {}", segment, scan.end());

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 /// @param torn whether data that was never fsynced follows
 record SegmentScan(long records, int end, boolean torn) {
     static final int HEADER_BYTES = 8;
+    private static final String HEADER = "RaftLog1";
     private static final int CRC_BYTES = 4;
     private static final int VARINT_BYTES_MAX = 5;
 
@@ -63,6 +64,16 @@ record SegmentScan(long records, int end, boolean torn) {
             throw damaged(segment, position, "a record's place is empty, but something follows");
         }
         return new SegmentScan(records, position, true);
+    }
+
+    /// Throws unless a segment begins with Ratis' header. A crash cannot tear the header off the first
+    /// record, which starts in the same sector.
+    static void requireHeader(Path segment, SegmentBytes bytes) throws IOException {
+        for (int position = 0; position < HEADER_BYTES; position++) {
+            if (bytes.get(position) != HEADER.charAt(position)) {
+                throw damaged(segment, position, "the header is not that of a Raft log");
+            }
+        }
     }
 
     private static DirectoryException damaged(Path segment, int position, String what) {
