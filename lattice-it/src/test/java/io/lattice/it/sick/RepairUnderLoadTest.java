@@ -196,21 +196,23 @@ class RepairUnderLoadTest {
                 clients.get(VICTIM).errors().size());
     }
 
-    /// Lets the members forget an earlier repair as the manual says, and gives them tables.
+    /// Gives the victims tables, and lets the members forget an earlier repair as the manual says. The
+    /// restart also begins a new round of the verification in the background.
     private void prepare(Set<Integer> victims) throws IOException {
         for (int node = 0; node < MEMBERS; node++) {
-            if (has(node, "repaired")) {
+            boolean repaired = has(node, "repaired");
+            if (victims.contains(node) && !repaired) {
+                var _ =
+                        cluster.client(node)
+                                .maintenance(LIMIT.toSeconds())
+                                .defragment(DefragmentRequest.getDefaultInstance());
+            }
+            if (repaired || (victims.contains(node) && MEGABYTES > SMALL_MEGABYTES_MAX)) {
                 cluster.terminate(node);
                 FileTrees.delete(group(node).resolve("repaired"));
                 cluster.startNode(node);
                 cluster.awaitReady(node);
             }
-        }
-        for (int victim : victims) {
-            var _ =
-                    cluster.client(victim)
-                            .maintenance(LIMIT.toSeconds())
-                            .defragment(DefragmentRequest.getDefaultInstance());
         }
         awaitServingThemselves();
     }

@@ -1,13 +1,16 @@
 package io.lattice.statemachine.storage;
 
+import com.google.common.collect.Maps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -384,7 +387,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     /// @throws StorageException if a file cannot be read
     public void verify(LongConsumer verified) {
         verified.accept(ManifestFile.verify(directory));
-        for (Path table : tables()) {
+        for (Path table : smallestFirst(tables())) {
             long bytes = table.toFile().length();
             try {
                 TableFile.verify(table);
@@ -395,6 +398,13 @@ public final class RocksStore implements StoreReader, AutoCloseable {
             }
             verified.accept(bytes);
         }
+    }
+
+    /// A paced verification takes minutes for the history. The small tables, which have the leases
+    /// and the metadata that every write needs, should not wait for it.
+    private static List<Path> smallestFirst(List<Path> tables) {
+        Map<Path, Long> sizes = Maps.toMap(tables, table -> table.toFile().length());
+        return tables.stream().sorted(Comparator.comparing(sizes::get)).toList();
     }
 
     /// Returns the size of all table files and memtables, in bytes.
