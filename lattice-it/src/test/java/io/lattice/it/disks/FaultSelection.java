@@ -23,6 +23,9 @@ final class FaultSelection {
     /// How many combinations the seed chooses in each scenario.
     private static final int SHARE = Integer.getInteger("lattice.disks.share", 1);
 
+    /// How many combinations of each scenario an earlier run with the same seed has played.
+    private static final int SKIP = Integer.getInteger("lattice.disks.skip", 0);
+
     /// A share of one, as in CI, chooses a hang this many times less often, because it takes long.
     private static final int HANG_RARITY = 4;
 
@@ -108,7 +111,7 @@ final class FaultSelection {
     static List<Combination> share(ScenarioKind kind, List<Combination> allowed) {
         return Stream.concat(
                         allowed.stream().filter(fault -> isAlwaysPlayed(kind, fault)),
-                        allowed.stream().limit(SHARE))
+                        allowed.stream().skip(SKIP).limit(SHARE))
                 .distinct()
                 .toList();
     }
