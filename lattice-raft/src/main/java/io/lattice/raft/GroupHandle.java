@@ -23,7 +23,7 @@ import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.keyspace.FeatureLevel;
-import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.txn.ResponseHeaders;
@@ -190,8 +190,8 @@ public final class GroupHandle implements GroupReplica {
     }
 
     @Override
-    public Keyspace keyspace(int id) {
-        return stateMachine.keyspace(id);
+    public Keyspaces keyspaces() {
+        return stateMachine.keyspaces();
     }
 
     @Override

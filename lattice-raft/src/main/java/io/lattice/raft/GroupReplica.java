@@ -6,6 +6,7 @@ import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Keyspaces;
 import java.io.IOException;
 import java.util.function.Consumer;
 
@@ -16,9 +17,14 @@ public interface GroupReplica {
     /// from the leader replaces the store.
     StateStore store();
 
-    /// Returns the latest state that this node knows for a keyspace. Works even while the state
+    /// Returns the latest state that this node knows for all keyspaces. Works even while the state
     /// store is unavailable.
-    Keyspace keyspace(int id);
+    Keyspaces keyspaces();
+
+    /// Returns the state of one of the [#keyspaces].
+    default Keyspace keyspace(int id) {
+        return keyspaces().get(id);
+    }
 
     /// Returns the [FeatureLevel] that all members support, as far as this node knows.
     int featureLevel();

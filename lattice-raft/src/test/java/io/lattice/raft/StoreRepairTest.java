@@ -21,6 +21,10 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -176,6 +180,68 @@ class StoreRepairTest {
 
         awaitRepaired(restarted);
         assertAllAreEqualAndIntact();
+    }
+
+    @Test
+    void aChangeOfMembersIsStoredAlthoughTheApplyThreadLagsBehindTheRepair() throws Exception {
+        TestNode leader = start(4);
+        TestNode follower = othersThan(leader).getFirst();
+        String demoted = othersThan(leader).getLast().settings().nodeId();
+        CompletableFuture<Void> resume = holdApplyThread(follower);
+        try {
+            Map<Boolean, List<PeerAddress>> votes =
+                    addresses.stream()
+                            .collect(
+                                    Collectors.partitioningBy(
+                                            each -> !each.nodeId().equals(demoted)));
+            nodes.all().forEach(node -> node.configure(votes.get(true), votes.get(false)));
+            List<String> voters = votes.get(true).stream().map(PeerAddress::nodeId).toList();
+            await().atMost(LIMIT)
+                    .until(() -> {
+                        nodes.awaitLeader().member().reconcile(voters, List.of(demoted), false);
+                        return storedVoters(leader) == 3;
+                    });
+            leader.put("key", "second");
+            assertThat(storedVoters(follower)).isEqualTo(4);
+            flip(tableOf(database(follower.settings()), "events"));
+
+            verify(follower);
+
+            await().atMost(LIMIT)
+                    .until(() -> repair(follower).status().detail().contains("applying its log"));
+        } finally {
+            resume.complete(null);
+        }
+
+        awaitRepaired(follower);
+        assertThat(storedVoters(follower)).isEqualTo(3);
+        assertAllAreEqualAndIntact();
+    }
+
+    /// Blocks a node's apply thread in the completion of a write, until the result is completed.
+    private static CompletableFuture<Void> holdApplyThread(TestNode node) {
+        CompletableFuture<Void> resume = new CompletableFuture<>();
+        AtomicBoolean held = new AtomicBoolean();
+        await().atMost(LIMIT)
+                .until(() -> {
+                    var _ =
+                            node.putAsync("held", "")
+                                    .thenRun(() -> {
+                                        if (Thread.currentThread()
+                                                .getName()
+                                                .contains("StateMachineUpdater")) {
+                                            held.set(true);
+                                            resume.join();
+                                        }
+                                    });
+                    return held.get();
+                });
+        return resume;
+    }
+
+    private static int storedVoters(TestNode node) throws IOException {
+        var stored = node.member().stateMachine().configuration().read().getConfigurationEntry();
+        return Math.max(stored.getPeersCount(), stored.getOldPeersCount());
     }
 
     @Test

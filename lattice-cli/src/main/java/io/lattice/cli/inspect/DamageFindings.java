@@ -3,13 +3,10 @@ package io.lattice.cli.inspect;
 import io.lattice.proto.console.NodeView;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.NodeReport;
-import java.time.Duration;
+import io.lattice.statemachine.raft.RepairStatus;
 
 /// Reports damaged stores, their repairs, and what is left for the operator to do.
 record DamageFindings(FindingList findings) {
-    /// How long a repair is mentioned. A member that is damaged again in this time does not repair itself.
-    private static final Duration REPAIR_SHOWN = Duration.ofDays(1);
-
     private static final String RUNBOOK = " See LatticeStoreDamaged in docs/troubleshooting.md.";
 
     /// Reports a node whose store is damaged.
@@ -53,7 +50,7 @@ record DamageFindings(FindingList findings) {
     void checkRepaired(NodeReport report) {
         for (GroupReport group : report.getGroupsList()) {
             if (group.hasRepairedSeconds()
-                    && group.getRepairedSeconds() < REPAIR_SHOWN.toSeconds()) {
+                    && group.getRepairedSeconds() < RepairStatus.SUSPECT_FOR.toSeconds()) {
                 findings.warning(
                         "Node %s repaired its damaged store of group %s %s ago."
                                 .formatted(

@@ -4,23 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.StatusRuntimeException;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.sick.StoreFile;
 import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
-import io.lattice.statemachine.storage.FileTrees;
-import io.lattice.statemachine.storage.TableFile;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// A bit flips in a follower's history. The follower finds it, and replaces its store by the
 /// leader's checkpoint.
 final class Repair extends GroupScenario {
     private static final String REPAIRED = "has repaired its store";
-
-    /// A byte in the first block of a table.
-    private static final int FLIPPED_BYTE = 10;
 
     Repair(Site site) {
         super(site, "", false);
@@ -39,29 +32,12 @@ final class Repair extends GroupScenario {
     }
 
     private Path group() throws IOException {
-        return FileTrees.list(victim.node().directory().resolve("data/groups")).getFirst();
+        return StoreFile.groupOf(victim.node());
     }
 
     @Override
     void begin() throws IOException {
-        try (RandomAccessFile table = new RandomAccessFile(history().toFile(), "rw")) {
-            table.seek(FLIPPED_BYTE);
-            int intact = table.read();
-            table.seek(FLIPPED_BYTE);
-            table.write(intact ^ 1);
-        }
-    }
-
-    /// Returns the newest table of the column family `events`, which the table's properties name.
-    private Path history() throws IOException {
-        Path database = group().resolve("db");
-        for (Path file : FileTrees.list(database).stream().sorted().toList().reversed()) {
-            if (TableFile.isTable(file)
-                    && Files.readString(file, StandardCharsets.ISO_8859_1).contains("nameevents")) {
-                return file;
-            }
-        }
-        throw new IOException(database + " has no table of the history");
+        var _ = StoreFile.EVENTS.flipIn(group().resolve("db"));
     }
 
     @Override

@@ -78,6 +78,24 @@ class DamagedNodeTest {
     }
 
     @Test
+    void aStartSurvivesDamageInTheCatalog() throws IOException {
+        String backup = "[backup]\nto = \"%s\"\n".formatted(CLUSTERS.directory("saved-catalog"));
+        GrownCluster grown = GrownCluster.start(CLUSTERS, "catalog", 3, 3, SETTINGS + backup);
+        cluster = grown.cluster();
+        cluster.makeLeader(1);
+        grown.createTenant("shop", "g1");
+        put(0, "key");
+        var _ = damage(0);
+        cluster.kill(0);
+
+        cluster.startNode(0);
+
+        awaitMetric(0, "lattice_store_repairs_total 1");
+        cluster.awaitReady(0);
+        grown.put(0, "shop", "key", "value");
+    }
+
+    @Test
     void withoutSelfRepairDamagedMembersAreNamedAndStayDamaged() throws IOException {
         cluster = CLUSTERS.plain("three", new LatticeKind(WITHOUT_REPAIR), 3);
         int leader = cluster.makeLeader(0);

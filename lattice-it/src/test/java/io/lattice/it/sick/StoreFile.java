@@ -10,7 +10,7 @@ import java.nio.file.Path;
 
 /// The kinds of files in a store that have checksums: the tables of each column family, and the two
 /// files that list them.
-enum StoreFile {
+public enum StoreFile {
     KEYS("current"),
     EVENTS("events"),
     VERSIONS("versions"),
@@ -32,12 +32,12 @@ enum StoreFile {
     }
 
     /// Returns the folder of a node's first group.
-    static Path groupOf(NodeSpec node) throws IOException {
+    public static Path groupOf(NodeSpec node) throws IOException {
         return FileTrees.list(node.directory().resolve("data/groups")).getFirst();
     }
 
     /// Flips a bit in the oldest such file of a database, in place, and returns the file.
-    Path flipIn(Path database) throws IOException {
+    public Path flipIn(Path database) throws IOException {
         for (Path file : FileTrees.list(database).stream().sorted().toList()) {
             if (matches(file)) {
                 try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {

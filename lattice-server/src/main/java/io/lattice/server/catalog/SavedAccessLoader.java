@@ -75,7 +75,7 @@ public final class SavedAccessLoader implements AutoCloseable {
     /// @param newLife whether it is empty, forced or restored, and so belongs to whatever its location has
     private record Start(Keyspace catalog, boolean empty, boolean newLife) {
         static Start of(GroupReplica first, boolean founding) {
-            Iterable<Keyspace> all = first.store().keyspaces().all();
+            Iterable<Keyspace> all = first.keyspaces().all();
             boolean empty = Iterables.all(all, Keyspace::isUnused);
             boolean forced =
                     Iterables.any(all, state -> state.backup().getSource().getForcedRevision() > 0);
@@ -145,7 +145,7 @@ public final class SavedAccessLoader implements AutoCloseable {
 
     private static boolean isRefused(GroupReplica first) {
         return Iterables.any(
-                first.store().keyspaces().all(), state -> SavedData.awaitsTakeOver(state.backup()));
+                first.keyspaces().all(), state -> SavedData.awaitsTakeOver(state.backup()));
     }
 
     private void compareAgain(GroupReplica first) throws IOException {

@@ -11,7 +11,7 @@ import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreDriver;
 import io.lattice.statemachine.keyspace.FeatureLevel;
-import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.txn.Outcome;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -98,8 +98,8 @@ public final class StoreReplica implements GroupReplica, AutoCloseable {
     }
 
     @Override
-    public Keyspace keyspace(int id) {
-        return store.keyspaces().get(id);
+    public Keyspaces keyspaces() {
+        return store.keyspaces();
     }
 
     @Override

@@ -7,7 +7,7 @@ import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.TokenListener;
-import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.mvcc.SweepLimits;
@@ -21,11 +21,9 @@ import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -71,9 +69,6 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// delivered through the listener.
     private static final CompletableFuture<Message> APPLIED =
             CompletableFuture.completedFuture(Message.EMPTY);
-
-    private static final Duration DELIVERY_PATIENCE = Duration.ofSeconds(30);
-    private static final Duration DELIVERY_POLL = Duration.ofMillis(2);
 
     private final Path dataDirectory;
     private final CheckpointStorage storage;
@@ -152,7 +147,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
                         damage,
                         () -> openDatabase(storeOptions, sweepLimits));
         this.verifier = new StoreVerifier(live::get, storage, checkpointer, damage);
-        this.rebuild = new StoreRebuild(storage, storeOptions, sweepLimits, () -> released);
+        this.rebuild =
+                new StoreRebuild(
+                        storage, storeOptions, sweepLimits, () -> delivered, () -> released);
         this.repair =
                 new StoreRepair(
                         selfRepair, damage, repairs, storage.receiver(), new Repaired(), listener);
@@ -233,7 +230,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Returns the newest users and roles of a keyspace that this node knows. Unlike [#store()],
     /// this method also works while no store is open.
     public AuthState auth(int keyspace) {
-        return keyspace(keyspace).auth();
+        return keyspaces().get(keyspace).auth();
     }
 
     /// Returns the feature level that all members support, or 0 while a snapshot is being
@@ -243,9 +240,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
         return current == null ? 0 : current.featureLevel();
     }
 
-    /// Returns the latest state of a keyspace, even while a snapshot is being installed.
-    public Keyspace keyspace(int id) {
-        return live.keyspaces().get(id);
+    /// Returns the latest state of all keyspaces, even while a snapshot is being installed.
+    public Keyspaces keyspaces() {
+        return live.keyspaces();
     }
 
     /// Sets the listener that receives subsequent auth token events. See [GivenTokens].
@@ -587,25 +584,13 @@ public final class LatticeStateMachine extends BaseStateMachine {
         @Override
         public void rebuild(CheckpointStorage.@Nullable Checkpoint base) throws IOException {
             try {
-                awaitDelivery(rebuild.build(base, raftLog()));
+                rebuild.build(base, raftLog());
                 rebuilt = true;
                 SnapshotInstallation.reload(division());
             } catch (IOException | RuntimeException e) {
                 rebuilt = false;
                 storage.discardNewDatabase();
                 throw e;
-            }
-        }
-
-        /// Ratis will continue after the new store's last entry. A configuration before that entry is
-        /// stored only when the apply thread passes it.
-        private void awaitDelivery(long index) throws IOException {
-            long deadline = System.nanoTime() + DELIVERY_PATIENCE.toNanos();
-            while (delivered < index) {
-                if (released || System.nanoTime() - deadline > 0) {
-                    throw new IOException("the apply thread has not reached entry " + index);
-                }
-                LockSupport.parkNanos(DELIVERY_POLL.toNanos());
             }
         }
 

@@ -25,9 +25,6 @@ final class RepairRecord {
     private static final String FINDING = "finding.txt";
     private static final long SAMPLE_BYTES_MAX = 128L << 20;
 
-    /// For how long after a repair the disk is under suspicion.
-    private static final Duration RECENT = Duration.ofDays(1);
-
     private final Path root;
     private volatile @Nullable Instant last;
 
@@ -55,19 +52,27 @@ final class RepairRecord {
     /// Returns whether the latest repair was within a day of an instant.
     boolean isRecentAt(Instant instant) {
         Instant repaired = last;
-        return repaired != null && Duration.between(repaired, instant).abs().compareTo(RECENT) < 0;
+        return repaired != null
+                && Duration.between(repaired, instant).abs().compareTo(RepairStatus.SUSPECT_FOR)
+                        < 0;
     }
 
     /// Keeps the evidence from a database that is about to be replaced.
-    synchronized void begin(DamagedFileException damage) {
+    synchronized void begin(DamagedFileException damage, Path database) {
         Path pending = root.resolve(PENDING);
-        Path file = damage.file();
+        // The finding may name the file's link in a checkpoint, which may be gone by now.
+        Path file =
+                Files.exists(damage.file())
+                        ? damage.file()
+                        : database.resolve(damage.file().getFileName());
         try {
             FileTrees.delete(pending);
             FileTrees.createDirectories(pending);
             FileTrees.replace(
                     pending.resolve(FINDING),
-                    "%s: %s%n".formatted(file, damage.finding()).getBytes(StandardCharsets.UTF_8));
+                    "%s: %s%n"
+                            .formatted(damage.file(), damage.finding())
+                            .getBytes(StandardCharsets.UTF_8));
             if (Files.isRegularFile(file) && Files.size(file) <= SAMPLE_BYTES_MAX) {
                 // A link needs no read, and keeps the file system from reusing a bad sector.
                 Files.createLink(pending.resolve(file.getFileName()), file);

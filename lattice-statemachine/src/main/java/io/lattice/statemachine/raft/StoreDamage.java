@@ -140,7 +140,8 @@ final class StoreDamage {
                 damage == null
                         ? new DamagedFileException(
                                 database, "an earlier process has logged the finding", null)
-                        : damage.cause());
+                        : damage.cause(),
+                database);
     }
 
     /// Forgets the damage, because the open database has passed a verification.

@@ -7,8 +7,11 @@ import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogReader;
@@ -19,16 +22,20 @@ import org.jspecify.annotations.Nullable;
 /// state never goes back. All work runs on the calling thread.
 ///
 /// @param options the options of the live store
+/// @param delivered supplies the index of the last entry that the apply thread has passed
 /// @param closed reports that the member is closing, which abandons the work
 record StoreRebuild(
         CheckpointStorage storage,
         StoreOptions options,
         SweepLimits sweepLimits,
+        LongSupplier delivered,
         BooleanSupplier closed) {
     private static final int READ_ENTRIES_MAX = 1_024;
     private static final int READ_BYTES = 512 << 10;
     private static final long BLOCK_CACHE_BYTES = 16L << 20;
     private static final int HEADER_CACHE_ENTRIES = 1 << 12;
+    private static final Duration DELIVERY_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration DELIVERY_POLL = Duration.ofMillis(2);
 
     /// Throws unless the log has the committed entries that follow a state.
     ///
@@ -44,8 +51,7 @@ record StoreRebuild(
     /// Builds the database that [CheckpointStorage#adoptNewDatabase] then puts into place.
     ///
     /// @param base a verified checkpoint, or null to replay the whole log
-    /// @return the index of the last entry in that database
-    long build(@Nullable Checkpoint base, RaftLog log) throws IOException {
+    void build(@Nullable Checkpoint base, RaftLog log) throws IOException {
         long last = log.getLastCommittedIndex();
         long first = base == null ? 0 : base.position().index() + 1;
         requireContinued(log, first - 1);
@@ -72,7 +78,19 @@ record StoreRebuild(
         if (!hasState) {
             throw new IOException("no write is known to be committed yet");
         }
-        return Math.max(last, first - 1);
+        awaitDelivery(Math.max(last, first - 1));
+    }
+
+    /// Ratis will continue after the new store's last entry. A configuration before that entry is
+    /// stored only when the apply thread passes it.
+    private void awaitDelivery(long index) throws IOException {
+        long deadline = System.nanoTime() + DELIVERY_PATIENCE.toNanos();
+        while (delivered.getAsLong() < index) {
+            if (closed.getAsBoolean() || System.nanoTime() - deadline > 0) {
+                throw new IOException("the apply thread has not reached entry " + index);
+            }
+            LockSupport.parkNanos(DELIVERY_POLL.toNanos());
+        }
     }
 
     private List<LogEntryProto> read(RaftLog log, long first, long last) throws IOException {
