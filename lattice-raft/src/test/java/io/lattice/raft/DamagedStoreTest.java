@@ -1,6 +1,7 @@
 package io.lattice.raft;
 
 import static io.lattice.raft.StoreFiles.database;
+import static io.lattice.raft.StoreFiles.flip;
 import static io.lattice.raft.StoreFiles.flipIn;
 import static io.lattice.raft.StoreFiles.flipInKeys;
 import static io.lattice.raft.StoreFiles.tableOf;
@@ -183,6 +184,47 @@ class DamagedStoreTest {
     }
 
     @Test
+    void filesThatHoldNoDataBlockNeitherAStartNorATransfer() throws Exception {
+        TestNode former = start(3);
+        nodes.stop(former);
+        makeUnreadable(database(former.settings()), "IDENTITY");
+        assertIntact(nodes.start(former.settings().nodeId()));
+
+        for (TestNode node : nodes.all()) {
+            node.handle().reclaim(1);
+            makeUnreadable(checkpoint(node), "OPTIONS");
+        }
+        assertIntact(replaceDisk(otherThan(nodes.awaitLeader())));
+        nodes.assertNothingFatal();
+    }
+
+    /// A directory can be opened, but not read.
+    private static void makeUnreadable(Path folder, String kind) throws IOException {
+        List<Path> files =
+                FileTrees.list(folder).stream()
+                        .filter(file -> file.getFileName().toString().startsWith(kind))
+                        .toList();
+        assertThat(files).isNotEmpty();
+        for (Path file : files) {
+            Files.delete(file);
+            Files.createDirectory(file);
+        }
+    }
+
+    @Test
+    void aDamagedStoreIsNotDefragmentedAndKeepsTakingWrites() throws Exception {
+        TestNode node = start(1);
+        flip(tableOf(database(node.settings()), "events"));
+        verifier(node).verifyAll(_ -> {});
+        node.put("later", VALUE);
+
+        assertThatThrownBy(() -> node.handle().reclaim(1)).isInstanceOf(DamagedFileException.class);
+
+        assertThat(node.put("last", VALUE)).isPositive();
+        nodes.assertNothingFatal();
+    }
+
+    @Test
     void aLeaderWhoseCheckpointsWereDeletedMakesAnotherForANewcomer() throws Exception {
         TestNode leader = start(3);
         FileTrees.delete(leader.settings().store().resolve("snapshots"));
@@ -192,6 +234,17 @@ class DamagedStoreTest {
         assertIntact(replaced);
         assertThat(replaced.checkpointIndex()).isPositive();
         nodes.assertNothingFatal();
+    }
+
+    @Test
+    void aCheckpointIsMadeAlthoughItsFoldersWereDeleted() throws Exception {
+        TestNode node = start(1);
+        FileTrees.delete(node.settings().store().resolve("snapshots"));
+        FileTrees.delete(node.settings().store().resolve("tmp"));
+
+        node.handle().reclaim(1);
+
+        assertThat(ManifestFile.verify(checkpoint(node))).isPositive();
     }
 
     @Test

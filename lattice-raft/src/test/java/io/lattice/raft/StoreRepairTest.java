@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -154,6 +155,23 @@ class StoreRepairTest {
         TestNode former = othersThan(start(3)).getFirst();
         nodes.stop(former);
         flipIn(database(former.settings()), kind);
+
+        TestNode restarted = nodes.start(former.settings().nodeId());
+
+        awaitRepaired(restarted);
+        assertThat(restarted.get("key")).isEqualTo("first");
+        assertAllAreEqualAndIntact();
+    }
+
+    @Test
+    void aStoreWhoseFilesWereAllDeletedIsRepairedAtTheStart() throws Exception {
+        TestNode former = othersThan(start(3)).getFirst();
+        nodes.stop(former);
+        try (Stream<Path> all = Files.walk(former.settings().store())) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                Files.delete(file);
+            }
+        }
 
         TestNode restarted = nodes.start(former.settings().nodeId());
 

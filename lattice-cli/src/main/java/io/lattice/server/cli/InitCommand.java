@@ -1,6 +1,7 @@
 package io.lattice.server.cli;
 
 import io.lattice.gateway.security.DevCertificates;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -75,7 +76,7 @@ final class InitCommand implements Callable<Integer> {
         }
         DevConfig.checkBasePort(spec, basePort, nodes);
         Path target = directory.toAbsolutePath().normalize();
-        if (Files.exists(target) && !isEmptyDirectory(target)) {
+        if (FileTrees.exists(target) && !isEmptyDirectory(target)) {
             throw new IOException(target + " exists and is not an empty directory");
         }
         Files.createDirectories(target);

@@ -20,6 +20,7 @@ import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
+import io.lattice.statemachine.storage.DamagedFileException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
@@ -50,6 +51,10 @@ final class SnapshotStream implements ResponseMemory.Holder {
     /// The interval between checks whether the store is about to be replaced. The replacement waits
     /// for all read views to close.
     private static final long POLL_MS = 1_000;
+
+    /// etcdctl takes a snapshot from one member only, and would repeat an UNAVAILABLE call without end.
+    private static final Status DAMAGED =
+            Status.DATA_LOSS.withDescription(ErrorMapper.DAMAGED.getDescription());
 
     private final GroupHandle group;
     private final ResponseMemory memory;
@@ -110,7 +115,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
             }
             call.onCompleted();
         } catch (IOException | RuntimeException | Error e) {
-            Status status = ErrorMapper.status(e);
+            Status status = e instanceof DamagedFileException ? DAMAGED : ErrorMapper.status(e);
             LOG.info("a snapshot ends early: {}", status);
             if (!call.isCancelled()) {
                 call.onError(status.asRuntimeException());

@@ -1,5 +1,6 @@
 package io.lattice.gateway.maintenance;
 
+import com.google.common.base.Throwables;
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.etcdserverpb.AlarmMember;
@@ -14,6 +15,7 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.OnDemandThread;
+import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.List;
@@ -284,6 +286,7 @@ public final class SpaceKeeper implements AutoCloseable {
                                             > space.tenant.quota().storedBytes();
                             if (whole) {
                                 space.verified = true;
+                                space.lacksRoom = false;
                                 space.reclaimedRevision = released;
                             }
                         }
@@ -303,13 +306,29 @@ public final class SpaceKeeper implements AutoCloseable {
                     long now = System.nanoTime();
                     space.nextReclaimNanos = now + RECLAIM_PAUSE_FACTOR * (now - began);
                     space.reclaiming = false;
-                    if (e != null) {
+                    if (e != null && Throwables.getRootCause(e) instanceof NoRoomException cause) {
+                        giveUpReclaiming(space, cause);
+                    } else if (e != null) {
                         LOG.debug(
                                 "the space of tenant {} could not be reclaimed, it is tried again",
                                 space.tenant.name(),
                                 e);
                     }
                 });
+    }
+
+    /// While the disk is too full to remove a tenant's garbage, that garbage counts against its quota.
+    private static void giveUpReclaiming(Space space, NoRoomException cause) {
+        synchronized (space) {
+            space.verified = true;
+        }
+        if (!space.lacksRoom) {
+            space.lacksRoom = true;
+            LOG.warn(
+                    "the space of tenant {} cannot be reclaimed: {}",
+                    space.tenant.name(),
+                    cause.getMessage());
+        }
     }
 
     private void clearIfRecovered(StateStore store, Space space, List<AlarmMember> alarms) {
@@ -387,6 +406,7 @@ public final class SpaceKeeper implements AutoCloseable {
         private volatile long reclaimedRevision;
         private volatile long nextReclaimNanos = System.nanoTime();
         private volatile boolean reclaiming;
+        private volatile boolean lacksRoom;
         private volatile boolean proposing;
 
         Space(Tenant tenant) {

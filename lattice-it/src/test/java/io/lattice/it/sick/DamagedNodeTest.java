@@ -194,7 +194,7 @@ class DamagedNodeTest {
                                 .maintenance(30)
                                 .snapshot(SnapshotRequest.getDefaultInstance())
                                 .forEachRemaining(_ -> {}))
-                .hasMessage(REFUSED);
+                .hasMessage(REFUSED.replace("UNAVAILABLE", "DATA_LOSS"));
     }
 
     @Test

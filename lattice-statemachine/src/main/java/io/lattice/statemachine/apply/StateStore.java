@@ -15,6 +15,7 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.DiskRoom;
 import io.lattice.statemachine.storage.Family;
 import io.lattice.statemachine.storage.KeyCodec;
 import io.lattice.statemachine.storage.NoRoomException;
@@ -416,10 +417,10 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /// Throws unless the disk has room for a flush and [#reclaim].
-    public void requireRoomToReclaim(int keyspace) throws NoRoomException {
+    /// Reserves the disk space for a flush and [#reclaim].
+    public DiskRoom reserveForReclaim(int keyspace) throws NoRoomException {
         try (ReadView _ = view()) {
-            store.requireRoomToReclaim(
+            return store.reserveForReclaim(
                     KeyCodec.keyspaceStart(keyspace), KeyCodec.keyspaceEnd(keyspace));
         }
     }

@@ -222,7 +222,7 @@ final class CheckpointStorage implements StateMachineStorage {
     }
 
     /// Creates the folders for checkpoints, unless they exist.
-    void createFolders() throws IOException {
+    private void createFolders() throws IOException {
         FileTrees.createDirectories(snapshots());
         FileTrees.createDirectories(tmp());
     }
@@ -260,6 +260,8 @@ final class CheckpointStorage implements StateMachineStorage {
 
     /// Returns a path that does not exist yet, in which a checkpoint can be created.
     Path scratch(String purpose) throws IOException {
+        // A cleanup job may have deleted them.
+        createFolders();
         Path scratch = tmp().resolve(purpose);
         FileTrees.delete(scratch);
         return scratch;
@@ -431,10 +433,13 @@ final class CheckpointStorage implements StateMachineStorage {
             return new Checkpoint(folder.resolve(name(position)), position);
         }
 
-        /// Returns the files of the database.
+        /// Returns the files that the database needs. RocksDB never reads its OPTIONS files again, so
+        /// nothing verifies them, and a bad sector in one must not block a transfer.
         List<Path> files() throws IOException {
             try (Stream<Path> entries = Files.list(path)) {
-                return entries.filter(file -> !file.toString().endsWith(DIGEST_SUFFIX)).toList();
+                return entries.filter(file -> !file.toString().endsWith(DIGEST_SUFFIX))
+                        .filter(file -> !file.getFileName().toString().startsWith("OPTIONS-"))
+                        .toList();
             }
         }
 

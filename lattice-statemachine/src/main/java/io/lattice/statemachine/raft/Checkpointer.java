@@ -240,7 +240,6 @@ final class Checkpointer {
         database.lock();
         try {
             if (owner.isInForce(store) && storage.newestIndex() < index) {
-                storage.createFolders();
                 checkpoint(store);
             }
         } finally {

@@ -12,6 +12,7 @@ import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.DiskRoom;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -180,14 +181,22 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// store), including the space held by checkpoints. May take a long time.
     ///
     /// @throws NoRoomException if the disk is too full to begin
+    /// @throws DamagedFileException if the store is damaged. RocksDB refuses all writes once a
+    ///     compaction has met the damage, so the member could no longer serve its intact keys
     public void reclaim(int keyspace) throws IOException {
         StateStore current = store();
         try (Activity.Run run = Activity.DEFRAGMENTATION.begin()) {
-            // An erasure must reach the evidence even if the rest has to wait for room.
+            // An erasure must reach the evidence even if the rest has to wait.
             repairs.deleteSample();
-            current.requireRoomToReclaim(keyspace);
-            current.flush();
-            current.reclaim(keyspace);
+            StoreDamage.Found found = damage.found();
+            if (found != null) {
+                throw new DamagedFileException(
+                        found.cause().file(), found.cause().finding(), found.cause());
+            }
+            try (DiskRoom _ = current.reserveForReclaim(keyspace)) {
+                current.flush();
+                current.reclaim(keyspace);
+            }
             checkpointer.renew(current);
             run.succeed();
         }
@@ -595,8 +604,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
 
         @Override
-        public void requireRoomForCopy() throws IOException {
-            NoRoomException.require(dataDirectory, storage.databaseBytes(), "the new store");
+        public DiskRoom reserveForCopy() throws IOException {
+            return DiskRoom.reserve(dataDirectory, storage.databaseBytes(), "the new store");
         }
     }
 
@@ -683,6 +692,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private void release() {
         released = true;
         repair.close();
+        storage.receiver().close();
         checkpointer.close();
         live.close();
         CommitMark mark = committed;

@@ -75,6 +75,10 @@ final class LiveStore {
         if (newest.isPresent() && newest.get().position().index() > opened.applied().index()) {
             // The previous process did not finish installing this snapshot. The receiver's
             // verification may be long ago.
+            LOG.warn(
+                    "{} ends before the checkpoint {}, and is replaced by it. Either its files were deleted, or the installation of a snapshot was interrupted",
+                    storage.database(),
+                    newest.get().path().getFileName());
             opened.close();
             newest.get().verify();
             if (damage.isMarked()) {

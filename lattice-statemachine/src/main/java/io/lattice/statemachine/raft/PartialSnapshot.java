@@ -105,7 +105,7 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
 
     /// Stores a chunk as the end of its file. The last chunk verifies and syncs the file.
     ///
-    /// @throws IOException also if the file differs from the leader's; it is deleted then
+    /// @throws IOException also if the file differs from the leader's or cannot be read; it is deleted then
     void write(FileChunkProto chunk) throws IOException {
         String name = chunk.getFilename().substring(chunk.getFilename().lastIndexOf('/') + 1);
         if (!FILE_NAME.matcher(name).matches()) {
@@ -124,16 +124,15 @@ record PartialSnapshot(Path folder, TermIndex checkpoint) {
             if (!chunk.getDone()) {
                 return;
             }
-            byte[] digest = SnapshotWire.digest(file, file.length()).digest();
-            if (!chunk.getFileDigest().equals(ByteString.copyFrom(digest))) {
-                Files.delete(path);
-                throw new IOException(path + " differs from the leader's file and was deleted");
-            }
             try {
+                byte[] digest = SnapshotWire.digest(file, file.length()).digest();
+                if (!chunk.getFileDigest().equals(ByteString.copyFrom(digest))) {
+                    throw new IOException(path + " differs from the leader's file and was deleted");
+                }
                 file.getFD().sync();
             } catch (IOException e) {
-                // The next attempt would verify the cached data, and its fsync would not write
-                // them.
+                // The next attempt would meet the same bad sector. After a failed fsync, it would
+                // verify the cached data, and its own fsync would not write them.
                 Files.delete(path);
                 throw e;
             }

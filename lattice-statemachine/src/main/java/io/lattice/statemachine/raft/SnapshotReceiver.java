@@ -5,6 +5,7 @@ import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.DiskRoom;
 import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
@@ -50,6 +51,7 @@ public final class SnapshotReceiver {
     private String requestId = "";
     private int nextRequest;
     private Activity.@Nullable Run transfer;
+    private @Nullable DiskRoom room;
 
     /// Passes an `installSnapshot` request to Ratis. Only the request that completes a snapshot has a configuration,
     /// which must be adopted only if the snapshot is installed.
@@ -111,6 +113,17 @@ public final class SnapshotReceiver {
         }
     }
 
+    /// Ends the transfer in progress, because the member closes. The partial snapshot stays.
+    void close() {
+        if (lock.tryLock()) {
+            try {
+                endTransfer(false);
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
     /// Deletes the partial snapshot if log replication has brought the state up to it.
     void discardOvertaken(long applied) throws IOException {
         lock.lock();
@@ -123,8 +136,12 @@ public final class SnapshotReceiver {
         }
     }
 
-    /// Ends the measurement of the transfer in progress, if there is one.
+    /// Ends the measurement of the transfer in progress, if there is one, and releases its disk space.
     private void endTransfer(boolean complete) {
+        if (room != null) {
+            room.close();
+            room = null;
+        }
         if (transfer != null) {
             if (complete) {
                 transfer.succeed();
@@ -270,7 +287,10 @@ public final class SnapshotReceiver {
 
     private void requireRoom(long missingBytes) throws IOException {
         try {
-            NoRoomException.require(tmp, missingBytes, "the leader's checkpoint");
+            if (room != null) {
+                room.close();
+            }
+            room = DiskRoom.reserve(tmp, Math.max(0, missingBytes), "the leader's checkpoint");
         } catch (NoRoomException e) {
             discard();
             throw e;

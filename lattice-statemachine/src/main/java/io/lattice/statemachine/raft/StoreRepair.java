@@ -3,6 +3,7 @@ package io.lattice.statemachine.raft;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.raft.RepairStatus.State;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
+import io.lattice.statemachine.storage.DiskRoom;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,8 +80,8 @@ public final class StoreRepair {
 
         RaftLog log() throws IOException;
 
-        /// Throws unless the disk has room for another store of the present size.
-        void requireRoomForCopy() throws IOException;
+        /// Reserves the disk space for another store of the present size.
+        DiskRoom reserveForCopy() throws IOException;
 
         /// Builds a new store, and hands it to the apply thread. The member must be stalled.
         ///
@@ -230,8 +231,9 @@ public final class StoreRepair {
         try {
             if (isDue()) {
                 StoreRebuild.requireContinued(member.log(), -1);
-                member.requireRoomForCopy();
-                rebuild(null);
+                try (DiskRoom _ = member.reserveForCopy()) {
+                    rebuild(null);
+                }
             }
         } catch (IOException | RuntimeException e) {
             noteFailure(e);

@@ -117,6 +117,9 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         try {
             return openOnce(directory, options, readOnly);
         } catch (StorageException first) {
+            if (!readOnly) {
+                StoreDirectory.dropUnreadableIdentity(directory);
+            }
             RocksStore store = openOnce(directory, options, readOnly);
             LOG.warn("the store was opened only at the second attempt: {}", first.getMessage());
             return store;
@@ -128,7 +131,9 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         Schema schema = new Schema(options, StoreDirectory.tableBytes(directory));
         List<ColumnFamilyHandle> handles = new ArrayList<>();
         try {
-            if (!readOnly) {
+            if (readOnly) {
+                StoreDirectory.requireUnemptied(directory);
+            } else {
                 FileTrees.createDirectories(directory);
             }
             StoreDirectory.requireOwn(directory);
@@ -454,16 +459,16 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         }
     }
 
-    /// Throws unless the disk has room for a flush and [#reclaim]. Work that fills the disk makes RocksDB
+    /// Reserves the disk space for a flush and [#reclaim]. Work that fills the disk makes RocksDB
     /// fail all further writes. The caller must keep the store open.
-    public void requireRoomToReclaim(byte[] lower, byte[] upper) throws NoRoomException {
+    public DiskRoom reserveForReclaim(byte[] lower, byte[] upper) throws NoRoomException {
         // The memtables are flushed, and their tables are then rewritten too.
         long flushed = 2 * total("rocksdb.cur-size-all-mem-tables");
         long bytes =
                 flushed
                         + ReclaimEstimate.bytes(
-                                this, lower, upper, NoRoomException.room(directory) - flushed);
-        NoRoomException.require(directory, bytes, "the defragmentation");
+                                this, lower, upper, DiskRoom.available(directory) - flushed);
+        return DiskRoom.reserve(directory, bytes, "the defragmentation");
     }
 
     /// Frees the disk space of deleted data between `lower` and `upper` by running a manual RocksDB

@@ -16,12 +16,24 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Checks, before a store is opened, that its directory holds either no database or a Lattice
 /// database. A database that RocksDB was still creating when the process died is accepted. Another
 /// application's database is refused, and so is one whose `CURRENT` or `MANIFEST` file is damaged.
 final class StoreDirectory {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreDirectory.class);
+
     private StoreDirectory() {}
+
+    /// Throws if the directory of a database exists, but has lost its CURRENT file.
+    static void requireUnemptied(Path directory) throws IOException {
+        Path current = directory.resolve(ManifestFile.CURRENT);
+        if (!FileTrees.exists(current) && FileTrees.isDirectory(directory)) {
+            throw new DamagedFileException(current, "it is missing", null);
+        }
+    }
 
     /// Throws if a directory holds a database that is not Lattice's, or the remains of a database.
     /// An empty directory is accepted.
@@ -91,6 +103,19 @@ final class StoreDirectory {
                         directory.resolve(ManifestFile.CURRENT),
                         "the store has tables but no CURRENT file",
                         null);
+            }
+        }
+    }
+
+    /// Deletes RocksDB's IDENTITY file if it cannot be read. RocksDB refuses to open the database then,
+    /// although no data depends on that file, and writes it again if it is missing.
+    static void dropUnreadableIdentity(Path directory) {
+        Path identity = directory.resolve("IDENTITY");
+        try {
+            var _ = FileTrees.read(identity);
+        } catch (IOException e) {
+            if (identity.toFile().delete()) {
+                LOG.warn("{} cannot be read, and is written again: {}", identity, e.getMessage());
             }
         }
     }

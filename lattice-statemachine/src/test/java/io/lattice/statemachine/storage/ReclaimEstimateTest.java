@@ -47,7 +47,7 @@ class ReclaimEstimateTest {
 
     @Test
     void theRefusalNamesTheWorkAndTheDisk() {
-        assertThatThrownBy(() -> NoRoomException.require(directory, 1L << 60, "the work"))
+        assertThatThrownBy(() -> DiskRoom.reserve(directory, 1L << 60, "the work"))
                 .hasMessageContaining("the work needs", directory.toString(), "Free some space");
     }
 }
