@@ -21,10 +21,13 @@ record DamageFindings(FindingList findings) {
                     case "repairing" ->
                             down
                                     ? "Start it again, and it continues its repair."
-                                    : "Wait for the repair, which needs a leader with an intact store."
+                                    : "Wait for the repair, which needs a leader with an intact store. If no voter has one, save the keys that can still be read, and restore a backup."
                                             + RUNBOOK;
                     case "failing" ->
                             "Remove the cause, and the repair continues by itself." + RUNBOOK;
+                    case "off" ->
+                            manualRepair(voters, down)
+                                    + " The node also repairs itself if you restart it with raft.self_repair on.";
                     case "repeated" -> "Replace the disk. " + manualRepair(voters, down);
                     default -> manualRepair(voters, down);
                 });
@@ -42,7 +45,7 @@ record DamageFindings(FindingList findings) {
                             : "The other voter has no majority without it, so remove it from the cluster before you stop it."
                                     + RUNBOOK;
             default ->
-                    "Replace its data as docs/replace-a-disk.md describes. A restart does not repair it.";
+                    "Replace its data as docs/replace-a-disk.md describes. A plain restart does not repair it.";
         };
     }
 

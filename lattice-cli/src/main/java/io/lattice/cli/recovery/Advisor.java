@@ -208,6 +208,10 @@ final class Advisor {
     }
 
     private void offerLossyWays(SurveyedGroup group, Set<String> intact) {
+        if (!group.members(node -> node.getRunning() && !node.getDamage().isEmpty()).isEmpty()) {
+            say(
+                    "A running node with a damaged store still serves its intact keys. Before you stop it, save them as LatticeStoreDamaged in docs/troubleshooting.md describes.");
+        }
         List<Choice> kept =
                 group.isMajority(intact)
                         ? List.of(

@@ -2,6 +2,7 @@ package io.lattice.cli.recovery;
 
 import io.lattice.proto.recovery.NodeSurvey;
 import io.lattice.server.etcdflags.DataFolder;
+import io.lattice.server.node.JoinSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,14 +11,14 @@ import java.util.List;
 ///
 /// @param node the options that name a node's configuration
 /// @param backup the options that name its backup
-/// @param etcd whether the nodes run as `bin/etcd`
+/// @param joining writes the settings of a node that is to join
 /// @param controlPlane whether a control plane defines their addresses
 /// @param user the user of the service, or empty if it is the one who runs the commands
 /// @param suffix the ending of the directories that are moved aside
 record NodeCommands(
         String node,
         String backup,
-        boolean etcd,
+        JoinSettings joining,
         boolean controlPlane,
         String user,
         String suffix) {
@@ -27,8 +28,13 @@ record NodeCommands(
         return text.matches("[\\w@%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
+    /// Returns whether the nodes run as `bin/etcd`.
+    boolean etcd() {
+        return joining.etcd();
+    }
+
     String service(String action) {
-        return "systemctl %s %s".formatted(action, etcd ? "etcd" : "lattice");
+        return "systemctl %s %s".formatted(action, etcd() ? "etcd" : "lattice");
     }
 
     /// Moves the contents, because a directory may be a mount point or a symbolic link.
@@ -52,7 +58,7 @@ record NodeCommands(
     }
 
     Path restoreTarget(Path data) {
-        return etcd ? DataFolder.ofStore(data) : data;
+        return etcd() ? DataFolder.ofStore(data) : data;
     }
 
     List<String> restore(NodeSurvey paths, String options, long bump) {

@@ -9,6 +9,7 @@ import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.etcdflags.EtcdCommandLine;
 import io.lattice.server.etcdflags.OptionException;
+import io.lattice.server.node.JoinSettings;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -92,7 +93,7 @@ final class NodeOptions {
         return new NodeCommands(
                 node,
                 file != null ? node : backupOptions(config.backup()),
-                file == null,
+                JoinSettings.of(config, file == null),
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR,
                 otherUser(config),
                 ".old-" + STAMP.format(Instant.now()));

@@ -447,11 +447,14 @@ record Procedures(
     }
 
     private Step joinStep(Set<String> nodes) {
+        SurveyedGroup first = groups.getFirst();
+        boolean listsPeers = !commands.controlPlane() && first.members().containsAll(nodes);
+        String settings = commands.joining().text(Maps.toMap(first.members(), first::addressOf));
         return step(
                 nodes,
                 "start the node"
-                        + (commands.etcd()
-                                ? " with --initial-cluster-state=existing"
+                        + (listsPeers
+                                ? " with " + settings
                                 : ", whose configuration must name other nodes"),
                 List.of(commands.service("start")));
     }

@@ -96,6 +96,11 @@ final class EtcdCommand {
         }
 
         @Override
+        public boolean isEtcd() {
+            return true;
+        }
+
+        @Override
         public void serving(LatticeConfig config) {
             start.members().keep(config.cluster().name());
         }

@@ -2,6 +2,7 @@ package io.lattice.server.cli;
 
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.node.JoinSettings;
 import io.lattice.server.observability.EtcdLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,6 +48,11 @@ final class NodeRunner {
         default LatticeConfig settle(LatticeConfig config)
                 throws IOException, InterruptedException {
             return config;
+        }
+
+        /// Returns whether the node has etcd's options instead of a configuration file.
+        default boolean isEtcd() {
+            return false;
         }
 
         /// Runs once the node serves clients.
@@ -105,13 +111,20 @@ final class NodeRunner {
             throw e;
         } catch (IOException e) {
             // A problem with a port, directory or file. The operator needs only the message.
-            LOG.error("node {} can't start: {}", config.cluster().nodeId(), explain(e, config));
+            LOG.error(
+                    "node {} can't start: {}",
+                    config.cluster().nodeId(),
+                    explain(e, config, program));
             LOG.debug("the failure in full", e);
             if (EtcdLog.startFailed(e)) {
                 return Main.DONE;
             }
         } catch (Exception e) {
-            LOG.error("node {} can't start: {}", config.cluster().nodeId(), explain(e, config), e);
+            LOG.error(
+                    "node {} can't start: {}",
+                    config.cluster().nodeId(),
+                    explain(e, config, program),
+                    e);
         } finally {
             phase.compareAndSet(Phase.ACTIVE, Phase.OVER);
         }
@@ -134,10 +147,12 @@ final class NodeRunner {
         process.halt(stop(running, timeout) ? Main.DONE : Main.FAILED);
     }
 
-    private static String explain(Exception failure, LatticeConfig config) {
+    private static String explain(Exception failure, LatticeConfig config, Program program) {
         LatticeConfig.Paths paths = config.paths();
         String description = describe(failure);
-        return description + FileFailures.advice(description, paths.dataDir(), paths.walDir());
+        return description
+                + FileFailures.advice(description, paths.dataDir(), paths.walDir())
+                + JoinSettings.warning(config, program.isEtcd());
     }
 
     /// Returns the messages of a failure and its causes, without repetitions.

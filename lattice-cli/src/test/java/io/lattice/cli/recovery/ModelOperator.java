@@ -7,6 +7,7 @@ import io.lattice.proto.recovery.GroupLayout;
 import io.lattice.proto.recovery.NodeSurvey;
 import io.lattice.proto.recovery.RecoveryAdvice;
 import io.lattice.proto.recovery.RecoveryAdvice.Choice;
+import io.lattice.server.node.JoinSettings;
 import io.lattice.server.node.SurveyedCluster;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,13 @@ record ModelOperator(ModelSite site) {
     private static final int CHOICES_MAX = 4;
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final NodeCommands COMMANDS =
-            new NodeCommands("--config FILE", "--config FILE", false, false, "", ".old");
+            new NodeCommands(
+                    "--config FILE",
+                    "--config FILE",
+                    new JoinSettings(false, "http"),
+                    false,
+                    "",
+                    ".old");
 
     void recover() throws Exception {
         for (int choices = 0; ; choices++) {

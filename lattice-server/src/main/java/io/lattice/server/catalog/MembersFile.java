@@ -35,7 +35,7 @@ public record MembersFile(Path directory) {
     public record Known(Manifest.Group members, long index, boolean leaving) {}
 
     /// Returns the last written content, or empty if the membership has never changed.
-    Optional<Known> read() throws IOException {
+    public Optional<Known> read() throws IOException {
         Path file = directory.resolve(NAME);
         Properties stored = PropertiesFiles.read(file);
         if (stored == null) {

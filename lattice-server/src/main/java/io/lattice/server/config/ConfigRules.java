@@ -177,8 +177,8 @@ final class ConfigRules {
         if (cluster.initialState() == InitialState.EXISTING && cluster.peers().size() == 1) {
             add(
                     "\"existing\" without other nodes in cluster.peers",
-                    "\"new\", or the members of the cluster that this node is to join in"
-                            + " cluster.peers, and this node",
+                    "all members of the cluster that this node is to join in cluster.peers, including this node."
+                            + " With \"new\", it creates a separate cluster",
                     ConfigKeys.CLUSTER_INITIAL_STATE,
                     ConfigKeys.CLUSTER_PEERS);
         }
