@@ -179,9 +179,9 @@ public final class RestoreClaim implements AutoCloseable {
     /// Declares the restore complete. A node may start on the directory from now on.
     public void finish() throws IOException {
         FileTrees.sync(directory);
-        finished = true;
         FileTrees.delete(mark);
         FileTrees.sync(directory);
+        finished = true;
     }
 
     /// Releases the directory. Without [#finish], it deletes the output, and a killed restore's mark stays.
@@ -189,6 +189,8 @@ public final class RestoreClaim implements AutoCloseable {
     public void close() throws IOException {
         try (lock) {
             if (!finished) {
+                // The last step of the restore may have failed after it had deleted the mark.
+                var _ = create(mark);
                 deleteOutput();
                 removeOwnMark();
                 deleteCreated();
