@@ -83,8 +83,8 @@ final class Enumeration {
     private void record(Stage stage) throws IOException {
         List<Combination> all = stage.record();
         assertThat(all).as("the operations of " + kind).isNotEmpty();
-        if (FaultSelection.ALWAYS.containsKey(kind)) {
-            assertThat(all).map(Combination::name).contains(FaultSelection.ALWAYS.get(kind));
+        for (String always : FaultSelection.ALWAYS.get(kind)) {
+            assertThat(all).as(always).anyMatch(fault -> always.startsWith(fault.name()));
         }
         List<Combination> allowed = FaultSelection.allowed(kind, all);
         results.recorded(kind, allowed);

@@ -1,10 +1,10 @@
 package io.lattice.it.disks;
 
+import com.google.common.collect.ImmutableListMultimap;
 import io.lattice.it.CommitSeed;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -43,20 +43,19 @@ final class FaultSelection {
     private static final String OCCURRENCE = System.getProperty("lattice.disks.occurrence", "");
 
     /// The faults that have once broken a promise must be recorded and reached in every run.
-    static final Map<ScenarioKind, String> ALWAYS =
-            Map.of(
-                    ScenarioKind.CONFLICTING_SEGMENT,
-                    "unlink wal/ID/current/log_inprogress_# EIO",
-                    ScenarioKind.INSTALLATION,
-                    "rename data/groups/ID/snapshots EIO",
-                    ScenarioKind.FIRST_START,
-                    "create wal/ID/current ENOSPC",
-                    ScenarioKind.RESTART,
-                    "read wal/ID/current/log_#-# EIO",
-                    ScenarioKind.BACKUP_RESTORE,
-                    "read data/restored.tmp/snapshot EIO",
-                    ScenarioKind.VOTE,
-                    "write wal/ID/current/raft-meta.tmp ENOSPC");
+    static final ImmutableListMultimap<ScenarioKind, String> ALWAYS =
+            ImmutableListMultimap.<ScenarioKind, String>builder()
+                    .put(
+                            ScenarioKind.CONFLICTING_SEGMENT,
+                            "unlink wal/ID/current/log_inprogress_# EIO")
+                    .put(ScenarioKind.INSTALLATION, "rename data/groups/ID/snapshots EIO")
+                    .put(ScenarioKind.INSTALLATION, "stat data/groups/ID/snapshots EIO")
+                    .put(ScenarioKind.FIRST_START, "create wal/ID/current ENOSPC")
+                    .put(ScenarioKind.RESTART, "read wal/ID/current/log_#-# EIO")
+                    .put(ScenarioKind.BACKUP_RESTORE, "read data/restored.tmp/snapshot EIO")
+                    .put(ScenarioKind.BACKUP_RESTORE, "fsync data EIO at 5")
+                    .put(ScenarioKind.VOTE, "write wal/ID/current/raft-meta.tmp ENOSPC")
+                    .build();
 
     private FaultSelection() {}
 
@@ -117,6 +116,6 @@ final class FaultSelection {
     }
 
     static boolean isAlwaysPlayed(ScenarioKind kind, Combination fault) {
-        return fault.toString().equals(ALWAYS.get(kind));
+        return ALWAYS.containsEntry(kind, fault.toString());
     }
 }

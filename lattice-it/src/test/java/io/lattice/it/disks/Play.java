@@ -21,6 +21,12 @@ final class Play {
     private static final String DAMAGED = "is damaged";
     private static final String DAMAGED_AGAIN = "does not repair itself again";
 
+    /// What a node says if Ratis has dropped the system's reason for a failed `stat`.
+    private static final String FAILED_CHECK = "the disk has failed a check for a file";
+
+    /// The status of a process that SIGABRT has ended.
+    private static final int ABORTED = 134;
+
     /// Words that would send an operator the wrong way, as no file is taken or misplaced.
     private static final String[] WRONG_DIAGNOSES = {"another process", "NullPointerException"};
 
@@ -97,7 +103,7 @@ final class Play {
                 () -> (staysDamaged(failure) || isOver()) && servesAllWrites(failure));
         Outcome outcome = hasFailed() ? Outcome.WENT_ON : Outcome.NOT_REACHED;
         if (victim.hasEnded()) {
-            assertClearExit(failure);
+            assertClearExit(fault);
             outcome = Outcome.EXITED;
         }
         restart();
@@ -193,21 +199,32 @@ final class Play {
     }
 
     /// The last message must give the system's reason, and must say which disk has failed.
-    private void assertClearExit(Failure failure) {
+    private void assertClearExit(Combination fault) {
+        Failure failure = fault.failure();
         assertThat(hasFailed() && failure != Failure.SHORT)
                 .as("the disk has failed before this exit:%n%s", victim.logTail())
                 .isTrue();
         assertThat(victim.process().awaitExit(Victim.LIMIT))
                 .as("the status of this exit:%n%s", victim.logTail())
-                .isIn(EXIT_STATUSES);
+                .matches(status -> EXIT_STATUSES.contains(status) || isAbortedWhileEnding(status));
         var lastError = assertThat(lastError()).as("the last error");
-        if (failure.error() != null) {
+        if (fault.operation() == Operation.STAT) {
+            lastError.containsAnyOf(failure.error(), FAILED_CHECK);
+        } else if (failure.error() != null) {
             lastError.contains(failure.error());
         }
         lastError.contains(node.directory().toString()).doesNotContain(WRONG_DIAGNOSES);
         if (failure != Failure.BAD_SECTOR && !scenario.damagesAFile()) {
             lastError.doesNotContain(DIAGNOSES_OF_DAMAGE);
         }
+    }
+
+    /// A node that halts runs RocksDB's static destructors, and RocksDB aborts if another thread is using
+    /// its locks just then.
+    private boolean isAbortedWhileEnding(int status) {
+        return status == ABORTED
+                && lastError().startsWith("ending the process")
+                && lastError().contains("pthread lock: Invalid argument");
     }
 
     /// Returns the output from the message that explains the exit, or its end if there is none.

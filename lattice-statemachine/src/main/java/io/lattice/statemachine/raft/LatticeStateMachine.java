@@ -1,5 +1,6 @@
 package io.lattice.statemachine.raft;
 
+import com.google.common.base.Throwables;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.statemachine.apply.LogPosition;
@@ -20,6 +21,7 @@ import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -661,11 +663,25 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {
-        listener.failed(
+        String what =
                 cause instanceof PlacingException
                         ? "the store or the Raft log can't be written"
-                        : "the Raft log can't be written",
+                        : "the Raft log can't be written";
+        listener.failed(
+                followsFailedCheck(cause)
+                        ? what
+                                + ", probably because the disk has failed a check for a file (see the kernel log)"
+                        : what,
                 cause);
+    }
+
+    /// Ratis takes a file whose `stat` fails for a missing one, and the system's reason is lost. It then
+    /// fails one of its assertions, or renames a folder onto one that exists.
+    private static boolean followsFailedCheck(Throwable failure) {
+        Throwable root = Throwables.getRootCause(failure);
+        return root instanceof IllegalStateException
+                || (root instanceof FileSystemException e
+                        && "Directory not empty".equals(e.getReason()));
     }
 
     /// Declares that Ratis may close this state machine without that being reported as a failure.
