@@ -83,9 +83,9 @@ final class Enumeration {
     private void record(Stage stage) throws IOException {
         List<Combination> all = stage.record();
         assertThat(all).as("the operations of " + kind).isNotEmpty();
-        for (String always : FaultSelection.ALWAYS.get(kind)) {
-            assertThat(all).as(always).anyMatch(fault -> always.startsWith(fault.name()));
-        }
+        assertThat(all.stream().flatMap(last -> FaultSelection.alwaysPlayed(kind, last)))
+                .map(Combination::toString)
+                .containsExactlyInAnyOrderElementsOf(FaultSelection.ALWAYS.get(kind));
         List<Combination> allowed = FaultSelection.allowed(kind, all);
         results.recorded(kind, allowed);
         pending.addAll(FaultSelection.share(kind, allowed));

@@ -73,7 +73,11 @@ final class FaultSelection {
         return recorded.stream()
                 .filter(last -> last.failure() != Failure.KILL || kind == ScenarioKind.REPAIR)
                 .filter(last -> ONLY.test(kind + " " + last.name()))
-                .flatMap(last -> occurrences(kind, last).mapToObj(last::at))
+                .flatMap(last ->
+                        Stream.concat(
+                                occurrences(kind, last).mapToObj(last::at),
+                                alwaysPlayed(kind, last)))
+                .distinct()
                 .filter(fault -> !EXTENDED || fault.isExtended())
                 .sorted(Comparator.comparingDouble(fault -> rank(kind, fault)))
                 .toList();
@@ -113,6 +117,13 @@ final class FaultSelection {
                         allowed.stream().skip(SKIP).limit(SHARE))
                 .distinct()
                 .toList();
+    }
+
+    /// Returns those occurrences of a recorded combination that every run plays.
+    static Stream<Combination> alwaysPlayed(ScenarioKind kind, Combination last) {
+        return IntStream.rangeClosed(1, last.occurrence())
+                .mapToObj(last::at)
+                .filter(fault -> isAlwaysPlayed(kind, fault));
     }
 
     static boolean isAlwaysPlayed(ScenarioKind kind, Combination fault) {

@@ -192,8 +192,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             repairs.deleteSample();
             StoreDamage.Found found = damage.found();
             if (found != null) {
-                throw new DamagedFileException(
-                        found.cause().file(), found.cause().finding(), found.cause());
+                throw found.cause();
             }
             try (DiskRoom _ = current.reserveForReclaim(keyspace)) {
                 current.flush();
@@ -676,10 +675,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
     }
 
     /// Ratis takes a file whose `stat` fails for a missing one, and the system's reason is lost. It then
-    /// fails one of its assertions, or renames a folder onto one that exists.
+    /// fails an assertion that names a log segment, or renames a folder onto one that exists.
     private static boolean followsFailedCheck(Throwable failure) {
         Throwable root = Throwables.getRootCause(failure);
-        return root instanceof IllegalStateException
+        return (root instanceof IllegalStateException
+                        && String.valueOf(root.getMessage()).contains("/log_"))
                 || (root instanceof FileSystemException e
                         && "Directory not empty".equals(e.getReason()));
     }

@@ -138,10 +138,7 @@ public final class SnapshotReceiver {
 
     /// Ends the measurement of the transfer in progress, if there is one, and releases its disk space.
     private void endTransfer(boolean complete) {
-        if (room != null) {
-            room.close();
-            room = null;
-        }
+        releaseRoom();
         if (transfer != null) {
             if (complete) {
                 transfer.succeed();
@@ -285,11 +282,16 @@ public final class SnapshotReceiver {
         return target;
     }
 
+    private void releaseRoom() {
+        if (room != null) {
+            room.close();
+            room = null;
+        }
+    }
+
     private void requireRoom(long missingBytes) throws IOException {
+        releaseRoom();
         try {
-            if (room != null) {
-                room.close();
-            }
             room = DiskRoom.reserve(tmp, Math.max(0, missingBytes), "the leader's checkpoint");
         } catch (NoRoomException e) {
             discard();
