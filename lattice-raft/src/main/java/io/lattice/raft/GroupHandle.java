@@ -332,6 +332,19 @@ public final class GroupHandle implements GroupReplica {
                 .toList();
     }
 
+    /// Returns the [#members] as operators see them. A node that is refetching the data is listed under its new identity,
+    /// which cannot vote yet.
+    public List<Member> latestMembers() {
+        MemberSet members = MemberSet.of(view.configuration());
+        return Stream.of(false, true)
+                .flatMap(listener ->
+                        members.in(listener).stream()
+                                .filter(p -> listener || members.successor(p).isEmpty())
+                                .map(p ->
+                                        new Member(p.getId().toString(), p.getAddress(), listener)))
+                .toList();
+    }
+
     /// A member of the group's Raft configuration.
     ///
     /// @param raftId the member's Raft identity: its node id, a tilde, and a suffix that

@@ -100,7 +100,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private MemberListResponse memberList() {
         return MemberListResponse.newBuilder()
                 .setHeader(headers.withoutRevision())
-                .addAllMembers(directory.list(directory.members().all()))
+                .addAllMembers(directory.listWithVotes())
                 .build();
     }
 

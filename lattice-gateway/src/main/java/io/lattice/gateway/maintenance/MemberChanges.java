@@ -88,7 +88,7 @@ final class MemberChanges {
             return refused(Refusal.MEMBER_NOT_FOUND);
         }
         ChangeMembers.Builder change = ChangeMembers.newBuilder().setPromote(id);
-        Optional<String> raftId = directory.raftIdOf(member.get());
+        Optional<String> raftId = directory.latestRaftIdOf(member.get());
         if (!member.get().getLearner()) {
             return make(change);
         }
@@ -199,7 +199,7 @@ final class MemberChanges {
     /// is.
     private CompletableFuture<Boolean> votes(long id) {
         GroupHandle raft = directory.raft();
-        String raftId = raft.agreedMembers().find(id).flatMap(directory::raftIdOf).orElse("");
+        String raftId = raft.agreedMembers().find(id).flatMap(directory::latestRaftIdOf).orElse("");
         OptionalLong index = raft.voterAt(raftId);
         return index.isEmpty()
                 ? done(false)

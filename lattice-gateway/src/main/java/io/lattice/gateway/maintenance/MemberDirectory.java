@@ -12,6 +12,8 @@ import io.lattice.statemachine.mvcc.ReadView;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /// Provides the cluster's membership as clients see it. The source is the agreed member list: the
 /// list in the replicated state that etcd's membership calls change, and that the Raft
@@ -74,6 +76,22 @@ record MemberDirectory(GroupHandle raft) {
                 .toList();
     }
 
+    /// Lists the current members. One whose node cannot vote yet is a learner there, even if it is to become a voter.
+    List<Member> listWithVotes() {
+        Set<String> withoutVote =
+                raft.latestMembers().stream()
+                        .filter(GroupHandle.Member::listener)
+                        .map(GroupHandle.Member::nodeId)
+                        .collect(Collectors.toSet());
+        return list(
+                members().all().stream()
+                        .map(member ->
+                                withoutVote.contains(member.getNodeId())
+                                        ? member.toBuilder().setLearner(true).build()
+                                        : member)
+                        .toList());
+    }
+
     /// Returns the current members as etcd records them, in the order of their IDs.
     List<EtcdMember> asInEtcd() {
         return list(members().all()).stream()
@@ -98,10 +116,20 @@ record MemberDirectory(GroupHandle raft) {
                 .toList();
     }
 
-    /// Returns the Raft ID of a member's node, or empty if it is not in the Raft configuration.
+    /// Returns the Raft ID of a member's node, or empty if it is not in the Raft configuration. For a node that is
+    /// refetching the data, that is the former identity, which still counts towards the quorum.
     Optional<String> raftIdOf(ClusterMember member) {
+        return raftIdOf(member, raft.members());
+    }
+
+    /// Returns the identity under which a member's node is to vote.
+    Optional<String> latestRaftIdOf(ClusterMember member) {
+        return raftIdOf(member, raft.latestMembers());
+    }
+
+    private Optional<String> raftIdOf(ClusterMember member, List<GroupHandle.Member> present) {
         AgreedMembers members = members();
-        return raft.members().stream()
+        return present.stream()
                 .filter(it ->
                         member.getNodeId().isEmpty()
                                 ? it.takes(member, members)

@@ -183,7 +183,18 @@ public final class Membership {
                     .filter(p -> listeners.contains(MemberSet.nodeOf(p)) || isLeavingOrDead(p))
                     .filter(p -> isMajorityWithout(p, current, keepUp))
                     .findFirst()
-                    .ifPresent(voter -> changes.changeRole(configuration, voter, true));
+                    .ifPresent(voter -> retire(configuration, voter));
+        }
+    }
+
+    /// Makes a voter a listener. If its node has come back under another identity, the voter is removed instead, because
+    /// it would displace that identity.
+    private void retire(RaftConfiguration configuration, RaftPeer voter) {
+        MemberSet current = MemberSet.of(configuration);
+        if (current.successor(voter).isPresent()) {
+            var _ = changes.change(current, current.without(voter));
+        } else {
+            changes.changeRole(configuration, voter, true);
         }
     }
 

@@ -108,6 +108,11 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
         return voters.stream().filter(p -> isSameNode(p, newcomer)).findFirst();
     }
 
+    /// Returns the listener that is to take a voter's place: a later identity of the same node.
+    public Optional<RaftPeer> successor(RaftPeer voter) {
+        return listeners.stream().filter(p -> isSameNode(p, voter)).findFirst();
+    }
+
     /// A node that lost its disk may have been given another id, but it has the same address.
     private static boolean isSameNode(RaftPeer one, RaftPeer other) {
         return nodeOf(one).equals(nodeOf(other)) || one.getAddress().equals(other.getAddress());

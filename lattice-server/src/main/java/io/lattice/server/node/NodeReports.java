@@ -247,7 +247,7 @@ final class NodeReports implements ViewExchange.Source {
             Future<Boolean> confirmed) {
         static Probe start(HostedGroup group) {
             GroupHandle raft = group.raft();
-            List<GroupHandle.Member> members = raft.members();
+            List<GroupHandle.Member> members = raft.latestMembers();
             CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
             raft.readIndex()
                     .await(
