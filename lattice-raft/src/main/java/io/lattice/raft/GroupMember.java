@@ -519,7 +519,7 @@ public final class GroupMember {
     /// @param gone receives the leader's response if the node has been removed; runs on any thread,
     ///     possibly more than once
     public void askWhetherGone(boolean wanted, Consumer<LeaveReply> gone) {
-        leaving.ask(view.voters().current(), wanted, gone);
+        leaving.ask(view.voters().current(), wanted, logId(), gone);
     }
 
     /// Moves this node's files of the group aside. The group must be closed.

@@ -29,26 +29,49 @@ public record GroupLeaver(
     /// its leadership confirms that.
     ///
     /// @param wanted whether this node wants to leave
+    /// @param logId the [id][Founders#logId] of this node's log
     /// @param gone receives the leader's response if the node is out; runs on any thread, possibly
     ///     more than once
-    public void ask(Collection<String> voters, boolean wanted, Consumer<LeaveReply> gone) {
+    public void ask(
+            Collection<String> voters, boolean wanted, long logId, Consumer<LeaveReply> gone) {
         String self = identity.raftId();
         for (String voter : voters) {
             if (!voter.equals(self)) {
+                LeaveRequest.Builder request =
+                        LeaveRequest.newBuilder().setRaftId(self).setLeaving(wanted);
                 members.send(
                         voter,
-                        PeerRequest.newBuilder()
-                                .setLeave(
-                                        LeaveRequest.newBuilder()
-                                                .setRaftId(self)
-                                                .setLeaving(wanted)),
+                        PeerRequest.newBuilder().setLeave(request),
                         reply -> {
                             if (reply != null && reply.getLeave().getGone()) {
-                                gone.accept(reply.getLeave());
+                                ifOfLog(
+                                        voter,
+                                        wanted ? 0 : logId,
+                                        () -> gone.accept(reply.getLeave()));
                             }
                         });
             }
         }
+    }
+
+    /// An emptied node may lead a cluster of its own at a voter's address. That cluster has never had this node, and says
+    /// nothing about its membership.
+    ///
+    /// @param logId 0 for any log
+    private void ifOfLog(String voter, long logId, Runnable action) {
+        if (logId == 0) {
+            action.run();
+            return;
+        }
+        members.probe(
+                voter,
+                reply -> {
+                    if (reply != null
+                            && reply.hasProbe()
+                            && !PublicIds.differ(logId, reply.getProbe().getLogId())) {
+                        action.run();
+                    }
+                });
     }
 
     /// Abandons this node's data of a group that is not open and of which the node is not a member.
