@@ -9,6 +9,7 @@ import io.lattice.proto.peer.ProbeRequest;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.RaftId;
+import io.lattice.statemachine.backup.RestoredState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,7 +37,8 @@ import org.slf4j.LoggerFactory;
 /// log either, or a node that has a log lists this node's exact Raft identity among the founders
 /// (the initial voters). Otherwise this node must have lost an earlier disk. It then joins through
 /// the leader under its new identity, which replaces the old one. A node therefore never votes with
-/// a log that has been wiped.
+/// a log that has been wiped. A state that was restored for [one voter][RestoredState#soleOrigin] begins
+/// alone, unless another node responds that it has a log.
 ///
 /// If the voters are [fixed][GroupSettings#fixed], a majority of them waits only briefly for voters
 /// that do not respond. The log still starts with all voters: [RaftId#absent] is the placeholder
@@ -175,6 +177,10 @@ public final class Formation {
                         List.of(),
                         PublicIds.ofExistingLog(formed.values(), ProbeReply::getPublicId),
                         PublicIds.ofExistingLog(formed.values(), ProbeReply::getLogId));
+            }
+            if (isWanted && formed.isEmpty() && !listens && RestoredState.isSole(origin.name())) {
+                List<String> alone = List.of(raftId);
+                return new Entry(alone, origin.publicId(wanted.id(), alone, List.of()));
             }
             if (isWanted
                     && formed.isEmpty()

@@ -106,11 +106,13 @@ public final class InitialMembers {
         Path arrived = folder.resolve(RestoredState.FOLDER);
         boolean restored =
                 FileTrees.exists(arrived)
-                        || FileTrees.exists(DataFolder.store(folder).resolve(RestoredState.FOLDER));
+                        || RestoredState.waitingIn(DataFolder.store(folder)).isWaitingRestore();
         Path place = FileTrees.exists(arrived) ? arrived : DataFolder.home(folder);
         Map<String, MemberUrl> members = new LinkedHashMap<>();
         String token = "";
-        if (restored || owner.isPresent()) {
+        if (restored
+                || owner.isPresent()
+                || RestoredState.waitingIn(DataFolder.store(folder)).isWaiting()) {
             members.putAll(read(storedMembers(place.resolve(MEMBERS))));
             token = storedToken(place.resolve(TOKEN));
         }

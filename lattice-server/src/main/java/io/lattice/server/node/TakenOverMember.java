@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,7 +123,7 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
         var _ =
                 RestoredState.make(
                         store,
-                        "forced-" + UUID.randomUUID(),
+                        RestoredState.forcedOrigin(),
                         database -> conversion().run(database, etcd.end(), List.of()));
         identify(AgreedMembers.NONE);
     }

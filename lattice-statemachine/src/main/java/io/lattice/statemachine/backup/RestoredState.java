@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntToLongFunction;
 import java.util.stream.Stream;
@@ -49,6 +50,8 @@ public final class RestoredState {
     private static final String ORIGIN = "ORIGIN";
     private static final String TERM = "TERM";
     private static final String DATABASE = "db";
+    private static final String SOLE = "sole-";
+    private static final String FORCED = "forced-";
 
     private final Path waiting;
     private final Path group;
@@ -324,6 +327,26 @@ public final class RestoredState {
     /// Replaces the identifier of the waiting state.
     public void rename(String origin) throws IOException {
         FileTrees.replace(waiting.resolve(ORIGIN), BlankChecksum.encode(origin));
+    }
+
+    /// Returns a new identifier for the state of a forced recovery.
+    public static String forcedOrigin() {
+        return FORCED + UUID.randomUUID();
+    }
+
+    /// Returns whether this state waits, and comes from a restore as opposed to the node's own data.
+    public boolean isWaitingRestore() throws IOException {
+        return isWaiting() && !origin().startsWith(FORCED);
+    }
+
+    /// Returns a new identifier for a state with which one node bootstraps its group alone. The other members join it.
+    public static String soleOrigin() {
+        return SOLE + UUID.randomUUID();
+    }
+
+    /// Returns whether an identifier comes from [#soleOrigin].
+    public static boolean isSole(String origin) {
+        return origin.startsWith(SOLE);
     }
 
     /// Returns the directory of the waiting state's store.
