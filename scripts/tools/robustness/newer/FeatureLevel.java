@@ -5,6 +5,6 @@ public final class FeatureLevel {
     private FeatureLevel() {}
 
     public static int own() {
-        return 9;
+        return 10;
     }
 }

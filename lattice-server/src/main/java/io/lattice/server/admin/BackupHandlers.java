@@ -133,6 +133,14 @@ public final class BackupHandlers {
                                     .formatted(request.getSetbacksCount(), ClockSetbacks.COUNT_MAX))
                     .asRuntimeException();
         }
+        if (!request.getStep().getOpen().getFollowedSource().isEmpty()
+                && !tenant.group().has(FeatureLevel.SAVED_ADOPTIONS)) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(
+                            "lattice: this data is the copy of a running etcd, and keeping it stopped needs feature level %d. Finish the upgrade first"
+                                    .formatted(FeatureLevel.SAVED_ADOPTIONS))
+                    .asRuntimeException();
+        }
         Command step = tenant.tenant().route().command().setImportStep(request.getStep()).build();
         Residence before = tenant.state().residence();
         Outcome.Applied applied = Blocking.propose(tenant.group(), step, deadline);

@@ -313,7 +313,9 @@ final class ImportOperations {
             return Refusal.IMPORT_INCOMPLETE;
         }
         long bump = open.getBump();
-        if (bump < 0 || before.revision() > Revision.RESTORED_MAX - bump) {
+        if (bump < 0
+                || isLong(open.getFollowedSource())
+                || before.revision() > Revision.RESTORED_MAX - bump) {
             return Refusal.BAD_IMPORT;
         }
         int keyspace = before.id();
@@ -327,6 +329,11 @@ final class ImportOperations {
         }
         if (dropsLeases) {
             lessor.dropUnused(batch, keyspace);
+        }
+        if (!open.getFollowedSource().isEmpty()
+                && batch.featureLevel() >= FeatureLevel.SAVED_ADOPTIONS) {
+            batch.setResidence(keyspace, before.asStoppedCopyOf(open.getFollowedSource()));
+            return null;
         }
         if (bump > 0) {
             batch.raiseRevision(keyspace, before.revision() + bump);

@@ -40,11 +40,14 @@ public final class FeatureLevel {
     /// The level from which a standby stores up to which time it equals its original, and a force how much it knew.
     public static final int KNOWN_AGES = 8;
 
+    /// The level from which a backup records that its tenant follows an etcd, and an import can end as a stopped copy.
+    public static final int SAVED_ADOPTIONS = 9;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return BRIDGED_GAPS;
+        return SAVED_ADOPTIONS;
     }
 }

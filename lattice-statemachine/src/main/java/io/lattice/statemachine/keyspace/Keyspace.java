@@ -1,6 +1,7 @@
 package io.lattice.statemachine.keyspace;
 
 import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
@@ -212,11 +213,36 @@ public record Keyspace(
                 id, revision, compactRevision, alarms, auth, markedSecond, backup, changed);
     }
 
+    /// Returns the residence of this data as a restored copy of an etcd. That etcd may still serve its clients, so the
+    /// copy takes no writes. It belongs to no life of the cluster, so no node calls etcd for it.
+    public Residence asStoppedCopyOf(String source) {
+        Adoption.Builder adoption =
+                Adoption.newBuilder()
+                        .setId(1)
+                        .setSource(source)
+                        .setLife("restored")
+                        .setStartedSecond(markedSecond);
+        adoption.getReportBuilder()
+                .setCurrentSecond(markedSecond)
+                .setStopped(true)
+                .setFailure(
+                        "this copy was restored from a backup, and etcd may have changed since");
+        return residence.toBuilder()
+                .setState(Residence.State.ARRIVING)
+                .setCopied(true)
+                .setWhole(true)
+                .setChangeRevision(revision)
+                .setChangeSub(Integer.MAX_VALUE)
+                .setAdoption(adoption)
+                .build();
+    }
+
     /// Returns whether the keyspace has changed since the last segment of its backup.
     public boolean hasUnsavedChanges() {
         return revision != backup.getRevision()
                 || compactRevision != backup.getCompactRevision()
-                || hasUnsavedUsers();
+                || hasUnsavedUsers()
+                || (backup.getFollowing() && !isAdopting());
     }
 
     /// Returns whether its users or roles have.

@@ -104,8 +104,14 @@ final class BackupRestoreCommand implements Callable<Integer> {
             names = "--data-dir",
             paramLabel = "DIR",
             description =
-                    "Make the paths.data_dir of a node of a new cluster. Do the same on each node.")
+                    "Make the paths.data_dir of a node of a new cluster. Without --only-voter, do the same on each node.")
     private @Nullable Path dataDirectory;
+
+    @Option(
+            names = "--only-voter",
+            description =
+                    "With --data-dir and --group: let this node begin alone. The other members then join it with empty directories.")
+    private boolean onlyVoter;
 
     @Option(
             names = "--if-cluster-lost",
@@ -186,6 +192,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
         if (ifClusterLost && dataDirectory == null) {
             throw misused("--if-cluster-lost goes with --data-dir only");
         }
+        if (onlyVoter
+                && (dataDirectory == null || ifClusterLost || (groups.isEmpty() && !singleGroup))) {
+            throw misused(
+                    "--only-voter needs --data-dir and --group or --single-group, and cannot be used with --if-cluster-lost");
+        }
         if (allowOlder && at == null) {
             throw misused("--allow-older goes with --at only");
         }
@@ -258,7 +269,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                             timelineId,
                             skipped,
                             groups,
-                            singleGroup);
+                            singleGroup,
+                            onlyVoter);
             List<String> report =
                     new DirectoryRestore(archive, choice, target, progress).into(directory, bump);
             claim.finish();

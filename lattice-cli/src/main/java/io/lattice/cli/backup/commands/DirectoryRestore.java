@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import io.lattice.cli.backup.restore.Archive;
 import io.lattice.cli.backup.restore.DataDirectory;
+import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.backup.restore.Restore;
 import io.lattice.cli.backup.restore.RestoreTarget;
 import io.lattice.cli.backup.restore.TenantArchive;
@@ -56,7 +57,8 @@ final class DirectoryRestore {
             @Nullable String timelineId,
             List<String> skipped,
             List<String> groups,
-            boolean singleGroup) {}
+            boolean singleGroup,
+            boolean onlyVoter) {}
 
     DirectoryRestore(Archive archive, Choice choice, RestoreTarget target, Progress progress) {
         this.archive = archive;
@@ -109,15 +111,23 @@ final class DirectoryRestore {
                 restore.markAsCopy();
             }
         }
-        DataDirectory.restore(directory, byGroup, catalog, formerOwners, bump, progress);
-        byGroup.forEach((group, placed) ->
-                placed.forEach(restore ->
-                        report.add(
-                                "%s to group %s in %s"
-                                        .formatted(
-                                                BackupRestoreCommand.describe(restore, bump),
-                                                group,
-                                                directory))));
+        DataDirectory.restore(
+                directory, byGroup, catalog, formerOwners, bump, choice.onlyVoter, progress);
+        for (Map.Entry<String, List<Restore>> group : byGroup.entrySet()) {
+            for (Restore restore : group.getValue()) {
+                String followed = restore.followedSource();
+                report.add(
+                        "%s to group %s in %s%s"
+                                .formatted(
+                                        BackupRestoreCommand.describe(
+                                                restore, followed.isEmpty() ? bump : 0),
+                                        group.getKey(),
+                                        directory,
+                                        followed.isEmpty()
+                                                ? ""
+                                                : "; " + Importer.describeStopped(followed)));
+            }
+        }
         if (copy) {
             report.add(
                     "a cluster with merged groups or only some tenants is a copy, which leaves this backup alone. If it is no drill but replaces the original, run `lattice recover` after its start");

@@ -17,7 +17,6 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Restores tenants into the data directory of a node of a new cluster. Each Raft group gets its
@@ -32,12 +31,14 @@ public final class DataDirectory {
     /// @param catalog the edits of the catalog, or null if no group has it
     /// @param formerOwners the restored tenants that had left the cluster
     /// @param bump the amount by which to raise each tenant's revision
+    /// @param onlyVoter whether the node begins each group alone, and not with others that have restored the same
     public static void restore(
             Path directory,
             Map<String, List<Restore>> groups,
             @Nullable RestoredCatalog catalog,
             List<NameRecord> formerOwners,
             long bump,
+            boolean onlyVoter,
             Progress progress)
             throws IOException {
         try {
@@ -45,7 +46,7 @@ public final class DataDirectory {
                 var _ =
                         RestoredState.makeAt(
                                 directory.resolve(folderOf(group.getKey())),
-                                Function.identity(),
+                                (String origin) -> onlyVoter ? RestoredState.soleOrigin() : origin,
                                 database ->
                                         build(database, group.getValue(), catalog, bump, progress));
             }
@@ -79,6 +80,7 @@ public final class DataDirectory {
         try (RocksStore database = RocksStore.open(directory, StoreOptions.defaults());
                 Prefetch objects = Restore.prefetch(tenants)) {
             for (Restore tenant : tenants) {
+                tenant.forNode();
                 Restore.Result result =
                         tenant.into(
                                 database,

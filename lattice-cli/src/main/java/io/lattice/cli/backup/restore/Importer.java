@@ -121,6 +121,9 @@ public final class Importer {
 
     /// Says whether the opened tenant serves clients. Its imported users may deny the caller that knowledge.
     public String describeService() throws InterruptedException {
+        if (isStoppedCopy()) {
+            return describeStopped(residence().getAdoption().getSource());
+        }
         try {
             TenantDocument document = document();
             return !document.hasActive() || document.getActive()
@@ -129,6 +132,17 @@ public final class Importer {
         } catch (IOException e) {
             return "it serves clients unless it is suspended, which is unknown: " + e.getMessage();
         }
+    }
+
+    /// Says what has become of a restored tenant that was following an etcd.
+    public static String describeStopped(String source) {
+        return "it was following the etcd %s, so it is a stopped copy that takes no writes. Point its clients to that etcd (docs/adopt.md)"
+                .formatted(source);
+    }
+
+    private boolean isStoppedCopy() {
+        return residence().getAdoption().getReport().getStopped()
+                && residence().getState() == Residence.State.ARRIVING;
     }
 
     TenantDocument document() throws IOException, InterruptedException {
@@ -162,7 +176,7 @@ public final class Importer {
     }
 
     public boolean isArriving() {
-        return residence().getState() == Residence.State.ARRIVING;
+        return residence().getState() == Residence.State.ARRIVING && !isStoppedCopy();
     }
 
     /// Checks that the tenant is empty, or has been importing the same source.
@@ -305,7 +319,8 @@ public final class Importer {
                         .setBump(bump)
                         .setDropUnusedLeases(TimelineId.importedBy(residence()) != null);
         do {
-            open.setDropUnfinishedRevision(System.nanoTime() - deadline > 0);
+            open.setDropUnfinishedRevision(System.nanoTime() - deadline > 0)
+                    .setFollowedSource(Point.followedSourceOf(residence().getPosition()));
             try {
                 step(ImportStep.newBuilder().setOpen(open));
             } catch (EtcdException e) {

@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.restore;
 
+import com.google.common.base.Strings;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.statemachine.mvcc.ClockSetbacks;
@@ -14,7 +15,7 @@ record Point(long sequence, long revision) {
 
     private static final Pattern FORM =
             Pattern.compile(
-                    "(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?");
+                    "(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?(?: follows (.+))?");
 
     static Point endOf(ObjectName name) {
         return new Point(name.sequence(), name.revision());
@@ -31,19 +32,29 @@ record Point(long sequence, long revision) {
         return new Point(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
     }
 
-    /// Returns this point as a standby's position. It includes one period that covers the setbacks of the
-    /// source's clocks, because a promotion may be unable to read the backup.
-    String asPosition(List<ClockSetback> setbacks) {
-        return setbacks.stream()
-                .reduce(ClockSetbacks::merged)
-                .map(all ->
-                        "%s setback %s-%s-%s"
-                                .formatted(
-                                        this,
-                                        all.getFirstSecond(),
-                                        all.getLastSecond(),
-                                        all.getMarkedSecond()))
-                .orElse(toString());
+    /// Returns this point as a standby's position. It includes what a promotion has to know, because that may be unable to
+    /// read the backup.
+    ///
+    /// @param setbacks those of the source's clocks, which are merged into one period
+    /// @param followedSource the name of the etcd that the tenant follows, or empty
+    String asPosition(List<ClockSetback> setbacks, String followedSource) {
+        String period =
+                setbacks.stream()
+                        .reduce(ClockSetbacks::merged)
+                        .map(all ->
+                                " setback %s-%s-%s"
+                                        .formatted(
+                                                all.getFirstSecond(),
+                                                all.getLastSecond(),
+                                                all.getMarkedSecond()))
+                        .orElse("");
+        return this + period + (followedSource.isEmpty() ? "" : " follows " + followedSource);
+    }
+
+    /// Returns the name of the etcd that [#asPosition] has recorded, or an empty string.
+    static String followedSourceOf(String position) {
+        Matcher parts = FORM.matcher(position);
+        return parts.matches() ? Strings.nullToEmpty(parts.group(6)) : "";
     }
 
     /// Returns the setback that [#asPosition] has recorded, if there is one.

@@ -49,6 +49,9 @@ public final class Restore {
 
     private boolean empty;
 
+    /// Whether a node will serve the restored store, as opposed to a command that reads it.
+    private boolean serves;
+
     Restore(ObjectStore store, Timeline timeline, Point point) {
         this.store = store;
         this.timeline = timeline;
@@ -65,6 +68,11 @@ public final class Restore {
     /// without them would ask for no password.
     void withoutKeys() {
         empty = true;
+    }
+
+    /// Declares that a node will serve the restored store. A copy of an etcd then comes back stopped.
+    void forNode() {
+        serves = true;
     }
 
     /// The objects to read.
@@ -98,9 +106,33 @@ public final class Restore {
         return provenance().group();
     }
 
+    /// Returns the life of the cluster that wrote the point, or an empty string.
+    public String life() throws IOException {
+        return provenance().life();
+    }
+
     /// Returns the id of the tenant that owned the data. It is empty for a name's original owner.
     public String tenantId() throws IOException {
         return provenance().tenantId();
+    }
+
+    /// Returns the name of the etcd that the tenant was following when the timeline was last written, or an empty string.
+    /// An earlier point of a tenant that has switched since is no copy any more.
+    public String followedSource() throws IOException {
+        ObjectName last = timeline.objects().last();
+        try {
+            return (last.sequence() == point.sequence()
+                            ? provenance()
+                            : Provenance.of(store, timeline.id(), last))
+                    .followedSource();
+        } catch (BadObjectException damagedEnd) {
+            return provenance().followedSource();
+        }
+    }
+
+    /// Returns what a tenant remembers of an import of this point.
+    String position() throws IOException {
+        return point.asPosition(List.of(), followedSource());
     }
 
     /// Makes the restored data belong to the tenant with an id, whoever has written it.
@@ -273,13 +305,18 @@ public final class Restore {
             state = Keyspace.empty(keyspace()).withAuth(state.auth());
             droppedUpTo = Revision.NEVER_COMPACTED;
         }
+        String followed = serves ? followedSource() : "";
         state =
                 KeyspaceRestore.raised(
-                        state.compactedAt(Math.min(state.compactRevision(), readable)), bump);
+                        state.compactedAt(Math.min(state.compactRevision(), readable)),
+                        followed.isEmpty() ? bump : 0);
         String ownerId = recipientId != null ? recipientId : tenantId();
         state =
                 state.withResidence(Residence.newBuilder().setTenantId(ownerId).build())
                         .withBackup(mark());
+        if (!followed.isEmpty()) {
+            state = state.withResidence(state.asStoppedCopyOf(followed));
+        }
         // Compacted history would count against the tenant's quota when the node starts.
         writer.compact(state.compactRevision(), droppedUpTo);
         writer.finishUnflushed(state, droppedUpTo);
@@ -291,7 +328,8 @@ public final class Restore {
                                 end.name(),
                                 new Point(point.sequence(), revision()).toString(),
                                 Long.toString(bump))
-                        + ownerId);
+                        + ownerId
+                        + followed);
     }
 
     /// Returns the mark by which the restored cluster can show that it descends from this backup. Nodes

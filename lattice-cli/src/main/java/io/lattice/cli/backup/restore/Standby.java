@@ -301,13 +301,17 @@ public final class Standby {
                 }
                 // An import cannot be taken back, so the segment is verified first.
                 link = Segments.read(Files.newInputStream(file), timeline, segment, link, _ -> {});
+                String followed =
+                        Segments.header(Files.newInputStream(file), timeline, segment)
+                                .getFollowedSource();
                 var _ =
                         Segments.read(
                                 Files.newInputStream(file),
                                 timeline,
                                 segment,
                                 null,
-                                importer.segmentSink(Point.endOf(segment).asPosition(setbacks)));
+                                importer.segmentSink(
+                                        Point.endOf(segment).asPosition(setbacks, followed)));
                 imported = segment;
                 importedLink = link;
             }

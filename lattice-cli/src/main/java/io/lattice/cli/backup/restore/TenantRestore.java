@@ -108,7 +108,7 @@ public final class TenantRestore {
         }
         String source = restore.timeline().asSource();
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
-            importer.copy(source, restore.point().toString(), false, copy, progress);
+            importer.copy(source, restore.position(), false, copy, progress);
             importer.carry(copy.view().keyspaces().get(copy.keyspace()).backup().getSetbacksList());
         }
         return true;
@@ -118,12 +118,7 @@ public final class TenantRestore {
     static void replace(Archive archive, Restore restore, Importer importer, Progress progress)
             throws IOException, InterruptedException {
         try (ScratchCopy copy = archive.copy(restore, restore.revision(), progress)) {
-            importer.copy(
-                    restore.timeline().asSource(),
-                    restore.point().toString(),
-                    true,
-                    copy,
-                    progress);
+            importer.copy(restore.timeline().asSource(), restore.position(), true, copy, progress);
         }
     }
 }

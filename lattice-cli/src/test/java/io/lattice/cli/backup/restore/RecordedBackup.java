@@ -98,7 +98,7 @@ final class RecordedBackup implements AutoCloseable {
                             archive.store(),
                             id,
                             name,
-                            new Provenance("g1", "", ""),
+                            new Provenance("g1", "", "", ""),
                             link,
                             setbacks,
                             sink -> {
@@ -119,7 +119,7 @@ final class RecordedBackup implements AutoCloseable {
                     archive.store(),
                     id,
                     name,
-                    new Provenance("g1", "", ""),
+                    new Provenance("g1", "", "", ""),
                     link,
                     new KeyspaceSnapshot(view, KEYSPACE, "3.7.0", () -> {}));
         }

@@ -111,6 +111,7 @@ class RestoreTest {
                 null,
                 List.of(),
                 0,
+                false,
                 Progress.NONE);
 
         try (Stream<Path> files = Files.walk(data)) {
@@ -448,6 +449,7 @@ class RestoreTest {
                     null,
                     List.of(),
                     0,
+                    false,
                     Progress.NONE);
             claim.finish();
         }
@@ -572,7 +574,7 @@ class RestoreTest {
                             backup.archive.store(),
                             RecordedBackup.TIMELINE,
                             new ObjectName.Segment(2, 3, 3, START + 5, random),
-                            new Provenance("g1", "a".repeat(16), ""),
+                            new Provenance("g1", "a".repeat(16), "", ""),
                             new Link("", ByteString.EMPTY),
                             List.of(),
                             _ -> {});

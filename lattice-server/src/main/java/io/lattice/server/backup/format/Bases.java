@@ -58,6 +58,7 @@ public final class Bases {
                         .setGroup(provenance.group())
                         .setClusterLife(provenance.life())
                         .setTenantId(provenance.tenantId())
+                        .setFollowedSource(provenance.followedSource())
                         .setSegment(segment.name())
                         .setSegmentHash(segment.hash())
                         .build();

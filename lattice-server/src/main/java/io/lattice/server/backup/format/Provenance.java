@@ -10,7 +10,8 @@ import java.io.IOException;
 /// @param group the Raft group that held the tenant
 /// @param life the life of the cluster, or empty if the writer knew none
 /// @param tenantId the tenant's id, which is empty for the original owner of its name
-public record Provenance(String group, String life, String tenantId) {
+/// @param followedSource the name of the etcd that the tenant was following, or empty
+public record Provenance(String group, String life, String tenantId, String followedSource) {
     /// Reads the header of an object.
     public static Provenance of(ObjectStore store, TimelineId timeline, ObjectName name)
             throws IOException {
@@ -18,12 +19,18 @@ public record Provenance(String group, String life, String tenantId) {
             case ObjectName.Base base -> {
                 BaseHeader header = Bases.header(store, timeline, base);
                 yield new Provenance(
-                        header.getGroup(), header.getClusterLife(), header.getTenantId());
+                        header.getGroup(),
+                        header.getClusterLife(),
+                        header.getTenantId(),
+                        header.getFollowedSource());
             }
             case ObjectName.Segment segment -> {
                 SegmentHeader header = Segments.header(store, timeline, segment);
                 yield new Provenance(
-                        header.getGroup(), header.getClusterLife(), header.getTenantId());
+                        header.getGroup(),
+                        header.getClusterLife(),
+                        header.getTenantId(),
+                        header.getFollowedSource());
             }
         };
     }

@@ -64,6 +64,7 @@ public final class Segments {
                         .setGroup(provenance.group())
                         .setClusterLife(provenance.life())
                         .setTenantId(provenance.tenantId())
+                        .setFollowedSource(provenance.followedSource())
                         .setPredecessor(predecessor.name())
                         .setPredecessorHash(predecessor.hash())
                         .addAllSetbacks(setbacks)
@@ -92,8 +93,14 @@ public final class Segments {
     /// Returns the header of a segment, without verifying the rest.
     public static SegmentHeader header(
             ObjectStore store, TimelineId timeline, ObjectName.Segment name) throws IOException {
+        return header(store.open(timeline.path(name)), timeline, name);
+    }
+
+    /// Does the same with an open object, and closes the stream.
+    public static SegmentHeader header(
+            InputStream object, TimelineId timeline, ObjectName.Segment name) throws IOException {
         String path = timeline.path(name);
-        return Gzip.read(path, store.open(path), in -> header(path, in));
+        return Gzip.read(path, object, in -> header(path, in));
     }
 
     private static SegmentHeader header(String path, InputStream in) throws IOException {

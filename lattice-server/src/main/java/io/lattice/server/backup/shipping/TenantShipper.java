@@ -146,6 +146,9 @@ final class TenantShipper {
         Keyspace state = tenant.state();
         return isRequested(state.backup())
                 || !state.backup().getSegmentFailure().isEmpty()
+                || (state.isFollowing()
+                        && !state.backup().getFollowing()
+                        && tenant.group().has(FeatureLevel.SAVED_ADOPTIONS))
                 || (state.hasUnsavedChanges()
                         && (tenant.isCatalog() || clock.nanoTime() - segmentNanos >= 0));
     }
@@ -475,7 +478,9 @@ final class TenantShipper {
                         tenant,
                         mark ->
                                 Marks.haveSameEnd(mark, from)
-                                        ? moved(mark, state, name, written).setAttempts(none)
+                                        ? moved(mark, state, name, written)
+                                                .setAttempts(none)
+                                                .setFollowing(view.isFollowing())
                                         : null);
         if (!from.getSegmentFailure().isEmpty()) {
             LOG.info("the backup of tenant {} works again", tenant.tenant().name());

@@ -10,6 +10,7 @@ import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.auth.AuthState;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.transfer.HistoryExport;
@@ -51,7 +52,16 @@ record TenantView(HostedTenant tenant, StateStore store, ReadView view) implemen
     }
 
     Provenance provenance(String life) {
-        return new Provenance(tenant.tenant().group(), life, state().residence().getTenantId());
+        return new Provenance(
+                tenant.tenant().group(),
+                life,
+                state().residence().getTenantId(),
+                isFollowing() ? state().residence().getAdoption().getSource() : "");
+    }
+
+    /// Returns whether the objects of this state say that the tenant follows an etcd.
+    boolean isFollowing() {
+        return state().isAdopting() && view.featureLevel() >= FeatureLevel.SAVED_ADOPTIONS;
     }
 
     /// Stores the changes after the mark as a segment.
