@@ -69,7 +69,9 @@ public final class EtcdAgreement implements AutoCloseable {
         this.etcd = etcd;
         this.own = summary(etcd);
         this.served = own;
-        this.port = RaftPort.serveProbes(settings, reply -> reply.setEtcdLog(served));
+        this.port =
+                RaftPort.serveProbes(
+                        settings, reply -> reply.setEtcdLog(served), new FurtherServices());
     }
 
     private static EtcdLogSummary summary(EtcdDirectory etcd) {

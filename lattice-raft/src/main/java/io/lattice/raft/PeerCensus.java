@@ -2,6 +2,8 @@ package io.lattice.raft;
 
 import com.google.common.net.HostAndPort;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
@@ -42,10 +44,16 @@ public final class PeerCensus implements AutoCloseable {
 
     /// Opens the Raft port.
     ///
+    /// @param service a further service that the port offers
     /// @throws IOException if the port cannot be bound
-    public PeerCensus(RaftSettings settings) throws IOException {
+    public PeerCensus(RaftSettings settings, ServerServiceDefinition service) throws IOException {
         this.clusterId = settings.node().clusterId().toString();
-        this.port = RaftPort.serveProbes(settings, reply -> reply);
+        FurtherServices further = new FurtherServices();
+        further.add(
+                ServerInterceptors.intercept(
+                        service,
+                        new ClusterHeaders(settings.node().clusterId(), new ClusterLife())));
+        this.port = RaftPort.serveProbes(settings, reply -> reply, further);
         this.clients =
                 PeerClients.forStart(
                         settings.node().nodeId(),
@@ -71,6 +79,14 @@ public final class PeerCensus implements AutoCloseable {
         PeerRequest.Builder proof =
                 PeerRequest.newBuilder().setReadIndex(ReadIndexRequest.getDefaultInstance());
         return ask(peer, proof).getReadIndex().getConfirmed() ? State.LEADS : State.HAS_LOG;
+    }
+
+    /// Returns whether a peer leads another log than the one with an id.
+    public boolean leadsOtherThan(PeerAddress peer, long logId) throws InterruptedException {
+        ProbeReply probe =
+                ask(peer, PeerRequest.newBuilder().setProbe(ProbeRequest.getDefaultInstance()))
+                        .getProbe();
+        return probe.getFormed() && probe.getLogId() != logId && stateOf(peer) == State.LEADS;
     }
 
     /// Returns the response, or an empty message if there is none.

@@ -253,6 +253,12 @@ public final class RaftHost implements AutoCloseable {
         return RaftIdentity.nodeOf(dataDirectory);
     }
 
+    /// Returns whether this node has a complete copy of a group's data, which may be a restored one.
+    public boolean hasCopyOf(GroupSettings group) {
+        return group.hasStateOn(parts.settings().node())
+                && !parts.identity().founders().isFetching(group.id());
+    }
+
     /// Gives a node its Raft identity before its first start.
     ///
     /// @throws IOException if a directory can't be used

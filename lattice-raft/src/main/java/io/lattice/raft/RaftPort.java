@@ -26,10 +26,13 @@ final class RaftPort {
 
     private RaftPort() {}
 
-    /// Serves the port for a node that has not started. It responds only to probes.
+    /// Serves the port for a node that has not started. It responds only to probes, and for some further services.
     ///
     /// @param details adds to each response, which names the node and its cluster
-    static Server serveProbes(RaftSettings settings, UnaryOperator<ProbeReply.Builder> details)
+    static Server serveProbes(
+            RaftSettings settings,
+            UnaryOperator<ProbeReply.Builder> details,
+            FurtherServices further)
             throws IOException {
         NodeSettings node = settings.node();
         ProbeReply reply =
@@ -49,7 +52,7 @@ final class RaftPort {
                         // No group is open, so no vote is ever stored.
                         new StoredVotes(_ -> node.walDirectory(), LOG::error),
                         _ -> handler,
-                        new FurtherServices())
+                        further)
                 .customize(
                         NettyServerBuilder.forAddress(
                                 host.isEmpty()

@@ -3,16 +3,23 @@ package io.lattice.cli.recovery;
 import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.node.NewCluster;
+import io.lattice.server.node.OrchestratedRecovery;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /// Implements `lattice force`. It does the work of `--force-new-cluster`, and leaves the start to the service manager.
@@ -25,6 +32,8 @@ import picocli.CommandLine.Spec;
             "Run lattice recover first, which says what that loses."
         })
 public final class ForceCommand implements Callable<Integer> {
+    private static final Pattern SURVIVOR = Pattern.compile("([^/]+)/(\\p{XDigit}{1,16})");
+
     private final Map<String, String> environment;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -32,6 +41,13 @@ public final class ForceCommand implements Callable<Integer> {
     @Mixin private NodeOptions node = new NodeOptions();
 
     @Mixin private BumpOptions raising = new BumpOptions();
+
+    @Option(
+            names = "--from",
+            paramLabel = "ID/CLUSTER",
+            description =
+                    "For an orchestrator, which runs this on every node before each start: force only that node, and let the others move their data aside once it leads. It changes only data of the cluster with that id.")
+    private @Nullable String from;
 
     public ForceCommand(Map<String, String> environment) {
         this.environment = environment;
@@ -41,6 +57,20 @@ public final class ForceCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         long bump = raising.amount();
         LatticeConfig config = node.load(environment, null);
+        Map<String, String> members = node.members(config);
+        PrintWriter out = spec.commandLine().getOut();
+        Consumer<String> report = text -> out.println("lattice: " + text);
+        if (from != null) {
+            Matcher parts = SURVIVOR.matcher(from);
+            if (!parts.matches() || !members.isEmpty()) {
+                String expected =
+                        "expected ID/CLUSTER as `lattice recover` prints it, and no --members";
+                throw node.misused("invalid value \"" + from + "\" for --from: " + expected);
+            }
+            long lostId = Long.parseUnsignedLong(parts.group(2), 16);
+            new OrchestratedRecovery(config, parts.group(1), lostId, report).run(bump);
+            return ExitCode.OK;
+        }
         Path data = config.paths().dataDir();
         if (!FileTrees.exists(data)
                 || (FileTrees.list(data.resolve("groups")).isEmpty()
@@ -55,27 +85,20 @@ public final class ForceCommand implements Callable<Integer> {
                     "found the user root; allowed %s, who has to open the new files. Begin the command with `%s`"
                             .formatted(owner, NodeCommands.asUser(owner)));
         }
-        for (String group : NewCluster.force(config, bump)) {
-            spec.commandLine()
-                    .getOut()
-                    .printf("lattice: this node is now the only voter of group %s%n", group);
+        for (String group : NewCluster.force(config, bump, members)) {
+            report.accept("this node is now the only voter of group " + group);
         }
         if (bump > 0) {
-            spec.commandLine()
-                    .getOut()
-                    .printf(
-                            "lattice: the revisions of the tenants in use are raised by %d. Running the command again raises them again%n",
-                            bump);
+            report.accept(
+                    "the revisions of the tenants in use are raised by "
+                            + bump
+                            + ". Running the command again raises them again");
         }
-        spec.commandLine()
-                .getOut()
-                .println(
-                        "lattice: start it. Once it serves, start the other members with empty directories. Its former data is in the folders `left`");
+        report.accept(
+                "start it. Once it serves, start the other members with empty directories. Its former data is in the folders `left`");
         if (config.backup().to() != null) {
-            spec.commandLine()
-                    .getOut()
-                    .println(
-                            "lattice: the backup may have changes that this node lacks. Run `lattice recover` before clients write");
+            report.accept(
+                    "the backup may have changes that this node lacks. Run `lattice recover` before clients write");
         }
         return ExitCode.OK;
     }

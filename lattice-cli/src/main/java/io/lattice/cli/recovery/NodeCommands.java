@@ -1,15 +1,21 @@
 package io.lattice.cli.recovery;
 
+import com.google.common.base.Joiner;
+import io.lattice.cli.backup.restore.SavedCluster;
 import io.lattice.proto.recovery.NodeSurvey;
+import io.lattice.proto.recovery.RecoveryAdvice.Step;
 import io.lattice.server.etcdflags.DataFolder;
 import io.lattice.server.node.JoinSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 
 /// Writes the shell commands for the nodes of one installation.
 ///
 /// @param node the options that name a node's configuration
+/// @param given the members that the operator has named
 /// @param backup the options that name its backup
 /// @param joining writes the settings of a node that is to join
 /// @param controlPlane whether a control plane defines their addresses
@@ -17,6 +23,7 @@ import java.util.List;
 /// @param suffix the ending of the directories that are moved aside
 record NodeCommands(
         String node,
+        Map<String, String> given,
         String backup,
         JoinSettings joining,
         boolean controlPlane,
@@ -38,7 +45,7 @@ record NodeCommands(
     }
 
     /// Moves the contents, because a directory may be a mount point or a symbolic link.
-    List<String> moveAside(NodeSurvey paths) {
+    String[] moveAside(NodeSurvey paths) {
         Path data = restoreTarget(Path.of(paths.getDataDir()));
         Path wal = Path.of(paths.getWalDir());
         List<String> lines = new ArrayList<>();
@@ -54,31 +61,73 @@ record NodeCommands(
                     "mkdir -m 700 %2$s && find %1$s/ -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv -t %2$s {} +"
                             .formatted(quote(directory), quote(directory + suffix)));
         }
-        return lines;
+        return lines.toArray(String[]::new);
     }
 
     Path restoreTarget(Path data) {
         return etcd() ? DataFolder.ofStore(data) : data;
     }
 
-    List<String> restore(NodeSurvey paths, String options, long bump) {
+    String[] restore(NodeSurvey paths, SavedCluster point, Collection<String> groups, long bump) {
         String target = quote(restoreTarget(Path.of(paths.getDataDir())));
+        String names = quote(String.join(",", groups));
         String restore =
-                "lattice backup restore %s%s --data-dir %s%s"
-                        .formatted(backup, options, target, raise(bump));
-        return user.isEmpty()
-                ? List.of(restore)
-                : List.of(restore, "chown -RH %s %s".formatted(quote(user), target));
+                "lattice backup restore %s%s --group %s --only-voter --data-dir %s%s"
+                        .formatted(backup, point.clusterOptions(), names, target, raise(bump));
+        String chown = "chown -RH " + quote(user) + " " + target;
+        return user.isEmpty() ? new String[] {restore} : new String[] {restore, chown};
     }
 
-    String restoreInto(String tenant, String options, long bump) {
+    String restoreInto(String tenant, SavedCluster point) {
         return "lattice backup restore %s%s --tenant %3$s --into %3$s%4$s"
-                .formatted(backup, options, quote(tenant), raise(bump));
+                .formatted(backup, point.options(), quote(tenant), raise(Rebuild.MARGIN));
     }
 
-    String force(long bump) {
-        return "%slattice force%s %s"
-                .formatted(user.isEmpty() ? "" : asUser(user) + " ", raise(bump), node);
+    String force(long bump, Map<String, String> members) {
+        return "%slattice force%s%s %s"
+                .formatted(
+                        user.isEmpty() ? "" : asUser(user) + " ",
+                        raise(bump),
+                        naming(members),
+                        node);
+    }
+
+    String keep(String copy) {
+        return "lattice recover --keep %s%s %s".formatted(quote(copy), naming(given), node);
+    }
+
+    private static String naming(Map<String, String> members) {
+        return members.isEmpty() ? "" : " --members " + quote(members(members));
+    }
+
+    /// Returns the value of `--members`.
+    static String members(Map<String, String> addresses) {
+        return Joiner.on(',').withKeyValueSeparator('=').join(addresses);
+    }
+
+    /// Returns the step that gives the catalog or the manifest some nodes' new addresses.
+    Step announce(Map<String, String> addresses) {
+        if (controlPlane) {
+            return Step.newBuilder()
+                    .setText(
+                            "put the new address of %s into the manifest, and apply it as in docs/control-plane.md"
+                                    .formatted(AdviceText.list(addresses.keySet())))
+                    .build();
+        }
+        Step.Builder step = Step.newBuilder().setText("announce the address once the node runs");
+        addresses.forEach((id, address) ->
+                step.addCommands("lattice node add %s %s".formatted(quote(id), quote(address))));
+        return step.build();
+    }
+
+    /// Returns the step that gives the first group some members' new addresses.
+    static Step update(Map<String, String> addresses) {
+        Step.Builder step = Step.newBuilder().setText("announce the address");
+        addresses.forEach((id, address) ->
+                step.addCommands(
+                        "etcdctl member list | awk -F', ' -v n=%s -v a=%s '$3 == n { sub(\"//.*\", \"//\" a, $4); print $1, \"--peer-urls=\" $4 }' | xargs etcdctl member update"
+                                .formatted(quote(id), quote(address))));
+        return step.build();
     }
 
     /// Returns the words that run a command as a user. The user of a container may have no name.

@@ -1,8 +1,8 @@
 package io.lattice.cli.recovery;
 
 import com.google.common.collect.Lists;
+import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.backup.keyring.KeyringSource;
-import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
@@ -19,12 +19,13 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -44,6 +45,14 @@ final class NodeOptions {
     @Option(names = "--config", paramLabel = "FILE", description = "The node's configuration file.")
     private @Nullable Path file;
 
+    @Option(
+            names = "--members",
+            paramLabel = "ID=HOST:PORT",
+            split = ",",
+            description =
+                    "All members of the first group after the recovery, with their Raft addresses (default: those that the nodes' data names).")
+    private List<String> members = new ArrayList<>();
+
     @Parameters(
             paramLabel = "ETCD_OPTION",
             description =
@@ -60,8 +69,7 @@ final class NodeOptions {
                                 && Stream.of("ETCD_DATA_DIR", "ETCD_CONFIG_FILE")
                                         .anyMatch(environment::containsKey));
         if (etcd == (file != null)) {
-            throw new ParameterException(
-                    spec.commandLine(),
+            throw misused(
                     "found %s; allowed either --config FILE, or etcd's options after --"
                             .formatted(etcd ? "both" : "no node"));
         }
@@ -78,12 +86,44 @@ final class NodeOptions {
         } catch (ConfigException | OptionException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
-        throw new ParameterException(
-                spec.commandLine(),
+        throw misused(
                 "found options that start no member, or a --data-dir with etcd's own files; allowed a member that has run as Lattice");
     }
 
-    NodeCommands commands(LatticeConfig config) throws IOException {
+    /// Returns the Raft addresses of `--members`, by node id. They may be URLs, as in `--initial-cluster`.
+    SortedMap<String, String> members(LatticeConfig config) {
+        SortedMap<String, String> addresses = new TreeMap<>();
+        for (String member : members) {
+            String[] parts = member.strip().split("=(https?://)?", 2);
+            HostPort address = parts.length < 2 ? null : HostPort.parse(parts[1]);
+            boolean valid = address != null && ConfigLoader.allows("cluster.node_id", parts[0]);
+            String text = String.valueOf(address);
+            if (!valid || addresses.containsValue(text) || addresses.put(parts[0], text) != null) {
+                throw misused(
+                        "invalid value \""
+                                + member
+                                + "\" for --members: expected ID=HOST:PORT, with each id and each address once");
+            }
+        }
+        LatticeConfig.Cluster cluster = config.cluster();
+        String own = cluster.raftAddress().toString();
+        if (!members.isEmpty() && (cluster.peers().isEmpty() || !cluster.join().isEmpty())) {
+            throw misused("--members cannot be used with cluster.join or a control plane");
+        }
+        if (!members.isEmpty() && !own.equals(addresses.get(cluster.nodeId()))) {
+            throw misused("--members must list this node as " + cluster.nodeId() + "=" + own);
+        }
+        return addresses;
+    }
+
+    ParameterException misused(String text) {
+        return new ParameterException(spec.commandLine(), text);
+    }
+
+    /// Returns the writer of the nodes' commands.
+    ///
+    /// @param backup the backup that a running node has named, or else that of `config`
+    NodeCommands commands(LatticeConfig config, BackupConfig backup) throws IOException {
         String node =
                 file != null
                         ? "--config " + NodeCommands.quote(file.toAbsolutePath().normalize())
@@ -92,7 +132,8 @@ final class NodeOptions {
                                         " ", Lists.transform(etcdOptions, NodeCommands::quote));
         return new NodeCommands(
                 node,
-                file != null ? node : backupOptions(config.backup()),
+                members(config),
+                file != null && backup.equals(config.backup()) ? node : backupOptions(backup),
                 JoinSettings.of(config, file == null),
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR,
                 otherUser(config),
@@ -100,28 +141,24 @@ final class NodeOptions {
     }
 
     private static String backupOptions(BackupConfig backup) {
-        S3Options s3 = backup.s3();
-        Map<String, @Nullable Object> options = new LinkedHashMap<>();
-        options.put("--from", backup.to());
-        options.put("--s3-endpoint", s3.endpoint());
-        options.put("--s3-region", s3.region());
-        options.put("--s3-path-style", s3.pathStyle());
-        options.put("--s3-ca", s3.ca());
-        options.put("--s3-credentials", s3.credentials());
-        options.put(
-                "--keyring",
-                backup.keyring() instanceof KeyringSource.File(Path path) ? path : null);
-        // The program's arguments may be secret.
-        options.put(
-                "--keyring-command",
-                backup.keyring() instanceof KeyringSource.Program ? "YOUR_COMMAND" : null);
         StringJoiner line = new StringJoiner(" ");
-        options.forEach((name, value) -> {
-            if (value != null) {
-                line.add(name).add(NodeCommands.quote(value));
-            }
-        });
-        return line + (s3.instanceCredentials() ? " --s3-instance-credentials" : "");
+        // The options are named like the variables.
+        new TreeMap<>(backup.locationVariables())
+                .forEach((variable, value) -> {
+                    String name =
+                            variable.toLowerCase(Locale.ROOT)
+                                    .replaceAll("^lattice_[a-z]+_|_path$", "");
+                    line.add(
+                            "--"
+                                    + (name.equals("to") ? "from" : name.replace('_', '-'))
+                                    + "="
+                                    + NodeCommands.quote(value));
+                });
+        // The program's arguments may be secret.
+        return line
+                + (backup.keyring() instanceof KeyringSource.Program
+                        ? " --keyring-command YOUR_COMMAND"
+                        : "");
     }
 
     /// Returns the user to whom the node's data belongs if root runs this command for another, or else an empty string.

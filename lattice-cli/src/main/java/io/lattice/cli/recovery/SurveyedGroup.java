@@ -1,105 +1,207 @@
 package io.lattice.cli.recovery;
 
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Maps;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
+import io.lattice.cli.backup.restore.SavedCluster;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.recovery.GroupCopy;
 import io.lattice.proto.recovery.GroupLayout;
 import io.lattice.proto.recovery.NodeSurvey;
-import io.lattice.proto.recovery.TenantData;
 import io.lattice.server.node.SurveyedCluster;
-import io.lattice.server.recovery.SavedData;
+import io.lattice.server.recovery.DataCopy;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One Raft group, with what the nodes have of it.
+/// One Raft group, with all copies of its data.
+///
+/// @param layout its members according to the best informed node
+/// @param copies a leader's comes first, and the backup last
+/// @param listed whether the group itself lists its members, as opposed to a catalog or a manifest
+/// @param given the members that the operator has named, with their addresses
 record SurveyedGroup(
-        String name, GroupLayout layout, SurveyedCluster cluster, List<SavedCluster> saved) {
-    /// Raft's order of logs.
-    static final Comparator<GroupCopy> BY_AGE =
-            Comparator.comparingLong(GroupCopy::getTerm).thenComparingLong(GroupCopy::getIndex);
+        String name,
+        GroupLayout layout,
+        SurveyedCluster cluster,
+        List<SavedCluster> saved,
+        List<DataCopy> copies,
+        boolean listed,
+        Map<String, String> given) {
+    private static final String FIRST = StandaloneManifest.GROUP;
 
-    /// Returns all groups, with `g1` first. Unless that serves undisputed, the other nodes and the backup may know more
-    /// groups than it does.
-    static List<SurveyedGroup> allOf(SurveyedCluster cluster, List<SavedCluster> saved) {
-        String first = StandaloneManifest.GROUP;
-        Function<NodeSurvey, GroupCopy> ofFirst =
-                node -> node.getCopiesOrDefault(first, GroupCopy.getDefaultInstance());
-        List<NodeSurvey> informed =
-                cluster.nodes().values().stream()
-                        .sorted(
-                                Comparator.comparing(
-                                                ofFirst,
-                                                Comparator.comparing(GroupCopy::getLeads)
-                                                        .thenComparing(BY_AGE))
-                                        .thenComparingInt(NodeSurvey::getCopiesCount)
-                                        .thenComparing(node ->
-                                                node.getGroupsOrDefault(
-                                                                first,
-                                                                GroupLayout.getDefaultInstance())
-                                                        .containsAddresses(node.getNodeId()))
-                                        .reversed())
-                        .toList();
-        Map<String, GroupLayout> layouts =
-                new TreeMap<>(
-                        Comparator.comparing((String name) -> !name.equals(first))
-                                .thenComparing(Comparator.naturalOrder()));
-        layouts.putAll(informed.getFirst().getGroupsMap());
-        GroupCopy best = ofFirst.apply(informed.getFirst());
-        if (!best.getLeads() || !refusals(best).isEmpty()) {
+    /// Returns all groups, with `g1` first. Unless that serves all known data, the other nodes and the backup may know
+    /// more groups than it does.
+    static List<SurveyedGroup> allOf(
+            SurveyedCluster cluster, List<SavedCluster> saved, NodeCommands commands) {
+        List<DataCopy> first = copiesOf(FIRST, cluster, saved);
+        List<NodeSurvey> informed = new ArrayList<>(cluster.nodes().values());
+        informed.sort(
+                Comparator.comparing((NodeSurvey node) -> node.getCopiesCount() == 0)
+                        .thenComparing(node -> !node.getNodeId().equals(cluster.self())));
+        first.reversed().stream()
+                .filter(DataCopy::isUsedNode)
+                .forEach(copy -> informed.addFirst(cluster.node(copy.name())));
+        Map<String, GroupLayout> layouts = new TreeMap<>(informed.getFirst().getGroupsMap());
+        if (first.isEmpty()
+                || !first.getFirst().serves()
+                || !first.stream().allMatch(first.getFirst()::contains)) {
             informed.forEach(node -> node.getGroupsMap().forEach(layouts::putIfAbsent));
             saved.forEach(point -> point.groups().forEach(layouts::putIfAbsent));
         }
-        return layouts.entrySet().stream()
-                .map(group -> new SurveyedGroup(group.getKey(), group.getValue(), cluster, saved))
-                .toList();
+        List<SurveyedGroup> groups = new ArrayList<>();
+        layouts.forEach((name, layout) -> {
+            List<DataCopy> copies = name.equals(FIRST) ? first : copiesOf(name, cluster, saved);
+            boolean listed = name.equals(FIRST) && !commands.controlPlane();
+            Map<String, String> given = listed ? commands.given() : Map.of();
+            groups.add(new SurveyedGroup(name, layout, cluster, saved, copies, listed, given));
+        });
+        groups.sort(Comparator.comparing(group -> !group.isFirst()));
+        return groups;
+    }
+
+    private static List<DataCopy> copiesOf(
+            String group, SurveyedCluster cluster, List<SavedCluster> saved) {
+        List<DataCopy> copies = new ArrayList<>(cluster.copiesOf(group));
+        List<GroupCopy> nodes = copies.stream().map(DataCopy::earlier).toList();
+        saved.stream()
+                .filter(point -> !point.in(group).isEmpty())
+                .forEach(point -> copies.add(point.copyOf(group, nodes)));
+        return copies;
     }
 
     boolean isFirst() {
-        return name.equals(StandaloneManifest.GROUP);
+        return name.equals(FIRST);
     }
 
-    SortedSet<String> members() {
-        return new TreeSet<>(layout.getAddressesMap().keySet());
+    NodeSurvey node(String id) {
+        return cluster.node(id);
     }
 
-    /// Returns the members that have described themselves and meet a condition.
-    SortedSet<String> members(Predicate<NodeSurvey> condition) {
-        return Sets.filter(
-                members(),
-                id -> cluster.nodes().containsKey(id) && condition.test(cluster.nodes().get(id)));
+    @Nullable DataCopy copy(String copyName) {
+        return Iterables.find(copies, copy -> copy.name().equals(copyName), null);
     }
 
-    /// Returns the members whose copies are known and intact.
-    SortedSet<String> holders() {
-        return members(node -> node.containsCopies(name) && !copyOf(node.getNodeId()).getPending());
+    /// Returns the backup that a copy describes, or null for a node's.
+    @Nullable SavedCluster point(DataCopy copy) {
+        return Iterables.find(saved, it -> copy.isBackup() && it.name().equals(copy.name()), null);
     }
 
-    /// Returns the members that may have data: those that do not respond, and those that have not opened it.
-    Set<String> unknown() {
-        return Sets.difference(members(), members(node -> !copyOf(node.getNodeId()).getPending()));
+    /// Returns a copy that provably contains all others, or null.
+    @Nullable DataCopy complete() {
+        return Iterables.find(copies, copy -> copies.stream().allMatch(copy::contains), null);
     }
 
-    /// Returns a node's copy, or an empty one.
-    GroupCopy copyOf(String node) {
-        return cluster.nodes()
-                .getOrDefault(node, NodeSurvey.getDefaultInstance())
-                .getCopiesOrDefault(name, GroupCopy.getDefaultInstance());
+    /// Returns the leaders. Each is that of another cluster.
+    List<DataCopy> leaders() {
+        return copies.stream().filter(copy -> copy.data().getLeads()).toList();
     }
 
-    @Nullable String leader() {
-        return Iterables.getFirst(members(node -> copyOf(node.getNodeId()).getLeads()), null);
+    /// Returns the leader of a majority that serves all of a copy and expects all members, or null.
+    @Nullable DataCopy serving(@Nullable DataCopy kept) {
+        Set<String> members = members(kept).keySet();
+        return Iterables.find(
+                leaders(),
+                it ->
+                        kept != null
+                                && it.contains(kept)
+                                && membersOf(it).keySet().containsAll(members),
+                null);
+    }
+
+    /// Returns whether a majority serves all known data.
+    boolean isServed() {
+        return serving(complete()) != null;
+    }
+
+    /// Returns whether the backup of a copy fails, or would hide saved writes.
+    boolean needsTakeOver(DataCopy kept) {
+        return kept.awaitsTakeOver()
+                || copies.stream().anyMatch(copy -> copy.isBackup() && !kept.contains(copy));
+    }
+
+    /// Returns the members and their addresses after a recovery that keeps a copy. Without a copy, it returns all that are
+    /// known. The settings of a node without data count only if no node has any.
+    Map<String, String> members(@Nullable DataCopy kept) {
+        Map<String, String> members = new TreeMap<>(listed ? Map.of() : layout.getAddressesMap());
+        for (DataCopy copy : listed ? copies : List.<DataCopy>of()) {
+            // The members of a cluster whose data is given up have to join, or it would go on.
+            boolean counts =
+                    kept == null
+                            || (given.isEmpty()
+                                    && (kept.isBackup()
+                                            || kept.equals(copy)
+                                            || !(copy.isOfSameCluster(kept)
+                                                    || kept.contains(copy))));
+            if (counts && copy.isUsedNode()) {
+                membersOf(copy).forEach(members::putIfAbsent);
+            }
+        }
+        if (members.isEmpty() && given.isEmpty()) {
+            cluster.nodes().keySet().forEach(node -> layoutOn(node).forEach(members::putIfAbsent));
+            members.entrySet()
+                    .removeIf(
+                            it -> Manifest.Replica.at(it.getValue()).nodeId().equals(it.getKey()));
+        }
+        members.replaceAll(
+                (id, old) -> cluster.nodes().containsKey(id) ? node(id).getRaftAddress() : old);
+        members.putAll(given);
+        return members;
+    }
+
+    /// Returns the members of a node's log, and those that it expects to join.
+    private Map<String, String> membersOf(DataCopy copy) {
+        Map<String, String> members = new TreeMap<>(layoutOn(copy.name()));
+        copy.data().getAddressesMap().forEach(copy.serves() ? members::put : members::putIfAbsent);
+        return members;
+    }
+
+    /// Returns the members that a node would expect after a forced recovery.
+    Map<String, String> layoutOn(String id) {
+        return node(id).getGroupsOrDefault(name, GroupLayout.getDefaultInstance())
+                .getAddressesMap();
+    }
+
+    /// Returns whether the known members may be too few, or may have other addresses.
+    boolean areMembersInDoubt() {
+        Set<String> known = members(null).keySet();
+        boolean mayHaveMoved =
+                leaders().isEmpty()
+                        && !moved().isEmpty()
+                        && known.stream().anyMatch(this::isUnknown);
+        boolean logged = copies.stream().anyMatch(DataCopy::isUsedNode);
+        return listed && given.isEmpty() && (known.size() == 1 || !logged || mayHaveMoved);
+    }
+
+    /// Returns whether a node may have data that was not compared: it does not respond, or has not opened it.
+    boolean isUnknown(String id) {
+        return !cluster.nodes().containsKey(id)
+                || (node(id).containsCopies(name) && copy(id) == null);
+    }
+
+    /// Returns the voter that restores the group. This node's paths are known best.
+    String restorer() {
+        Set<String> learners =
+                Sets.difference(
+                        layout.getAddressesMap().keySet(), Set.copyOf(layout.getVotersList()));
+        Comparator<String> order = Comparator.comparing(learners::contains);
+        return Collections.min(
+                given.isEmpty() ? members(null).keySet() : given.keySet(),
+                order.thenComparing(id -> !id.equals(cluster.self())));
+    }
+
+    /// Returns the nodes whose copies meet a condition.
+    Set<String> nodesWith(Predicate<DataCopy> condition) {
+        Stream<DataCopy> found = copies.stream().filter(it -> !it.isBackup()).filter(condition);
+        return Sets.newTreeSet(found.map(DataCopy::name).toList());
     }
 
     boolean isMajority(Set<String> nodes) {
@@ -107,104 +209,30 @@ record SurveyedGroup(
                 > layout.getVotersCount() / 2;
     }
 
-    /// Returns the holders whose log is that of a node. A restore, a force and an empty start each begin another log.
-    Set<String> sharingLogOf(String node) {
-        long log = copyOf(node).getLogId();
-        return Sets.filter(
-                holders(),
-                other ->
-                        log == 0
-                                || copyOf(other).getLogId() == 0
-                                || copyOf(other).getLogId() == log);
+    /// Returns the new addresses of the members that Raft still calls at other ones.
+    Map<String, String> moved() {
+        DataCopy log = Iterables.find(copies, copy -> copy.isUsedNode() || copy.serves(), null);
+        Map<String, String> logged = log == null ? Map.of() : log.data().getAddressesMap();
+        // A single member takes its address from its configuration.
+        return listed && logged.size() == 1 ? Map.of() : cluster.movedFrom(logged);
     }
 
-    /// Returns the holder with the most of each log. The one whose tenants have the highest revisions comes first.
-    List<String> newest() {
-        Comparator<String> byAge = Comparator.comparing(this::copyOf, BY_AGE);
-        return holders().stream()
-                .map(node -> Collections.max(sharingLogOf(node), byAge))
-                .distinct()
-                .sorted(Comparator.comparingLong(this::revisionsOf).reversed())
-                .toList();
-    }
-
-    long revisionsOf(String node) {
-        return copyOf(node).getTenantsMap().values().stream()
-                .mapToLong(TenantData::getRevision)
-                .sum();
-    }
-
-    /// Returns the members that are configured with another address than the one at which Raft calls them.
-    Set<String> moved() {
-        String reference = leader() != null ? leader() : Iterables.getFirst(newest(), null);
-        if (reference == null || (isFirst() && members().size() == 1)) {
-            return Set.of();
+    /// Returns by how many revisions a tenant of a copy lags most behind any that it is known to have reached.
+    long lag(DataCopy kept) {
+        List<Long> lags = Lists.newArrayList(0L);
+        for (String tenant : kept.data().getTenantsMap().keySet()) {
+            copies.forEach(copy -> lags.add(copy.revision(tenant) - kept.revision(tenant)));
+            saved.forEach(point -> lags.add(point.highestRevision(tenant) - kept.revision(tenant)));
         }
-        Map<String, String> stored = copyOf(reference).getAddressesMap();
-        return Sets.filter(
-                members(),
-                id ->
-                        stored.containsKey(id)
-                                && !stored.get(id).equalsIgnoreCase(addressOf(id))
-                                && !cluster.respondsAt(id, stored.get(id)));
-    }
-
-    String addressOf(String member) {
-        NodeSurvey node = cluster.nodes().get(member);
-        return node != null ? node.getRaftAddress() : layout.getAddressesOrThrow(member);
-    }
-
-    /// Returns whether the group serves, and its backup waits for no decision.
-    boolean isSettled() {
-        String leader = leader();
-        return leader != null && refusals(copyOf(leader)).isEmpty() && !beganEmptyBesideBackup();
-    }
-
-    /// Returns whether the leader lacks saved data, and has never had a backup. Such a group does not notice that itself
-    /// while a founding member is absent, because the backup waits for the feature level.
-    boolean beganEmptyBesideBackup() {
-        String leader = leader();
-        if (leader == null) {
-            return false;
-        }
-        GroupCopy copy = copyOf(leader);
-        return copy.getTenantsMap().values().stream()
-                        .map(TenantData::getBackup)
-                        .allMatch(mark -> mark.getTimeline().isEmpty() && !mark.hasSource())
-                && saved.stream().anyMatch(point -> !point.missingIn(name, copy).isEmpty());
-    }
-
-    /// Returns the tenants whose backup waits for a take-over.
-    static Set<String> refusals(GroupCopy copy) {
-        return Maps.filterValues(
-                        copy.getTenantsMap(),
-                        tenant -> SavedData.awaitsTakeOver(tenant.getBackup()))
-                .keySet();
+        return Collections.max(lags);
     }
 
     /// Returns whether the group keeps its data if some nodes lose theirs.
     boolean outlasts(Set<String> emptied) {
-        String leader = leader();
-        Set<String> needed = leader == null ? holders() : sharingLogOf(leader);
-        return Collections.disjoint(needed, emptied)
-                || (leader != null && isMajority(Sets.difference(needed, emptied)));
-    }
-
-    /// Returns the tenants that have a higher revision on one node than on another.
-    Map<String, TenantData> aheadOn(String node, String other) {
-        return Maps.filterEntries(
-                copyOf(node).getTenantsMap(),
-                tenant ->
-                        copyOf(other)
-                                        .getTenantsOrDefault(tenant.getKey(), tenant.getValue())
-                                        .getRevision()
-                                < tenant.getValue().getRevision());
-    }
-
-    /// Returns whether only `cluster.join` has named the members, by some of their addresses.
-    boolean isUnnamed() {
-        return layout.getAddressesMap().entrySet().stream()
-                .anyMatch(node ->
-                        Manifest.Replica.at(node.getValue()).nodeId().equals(node.getKey()));
+        return Collections.disjoint(nodesWith(_ -> true), emptied)
+                || leaders().stream()
+                        .anyMatch(it ->
+                                isMajority(
+                                        Sets.difference(nodesWith(it::isOfSameCluster), emptied)));
     }
 }

@@ -9,6 +9,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.lattice.cli.backup.commands.BackupCommands;
 import io.lattice.cli.backup.restore.Archive;
+import io.lattice.cli.backup.restore.SavedCluster;
 import io.lattice.cli.tenants.TenantCommands;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.admin.AdminGrpc;

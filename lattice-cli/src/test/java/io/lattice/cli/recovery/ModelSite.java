@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import io.lattice.cli.backup.restore.SavedCluster;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.admin.CreateTenantRequest;
 import io.lattice.proto.admin.EraseCopyRequest;
 import io.lattice.proto.admin.EraseTenantResponse;
 import io.lattice.proto.admin.TenantCopy;
 import io.lattice.proto.admin.UpdateTenantRequest;
-import io.lattice.proto.recovery.GroupCopy;
-import io.lattice.server.node.NodeSurveys;
+import io.lattice.proto.store.BackupMark;
 import io.lattice.server.recovery.SavedData;
 import io.lattice.server.simulation.ManualClock;
 import io.lattice.server.simulation.SimulatedNode;
@@ -26,7 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
@@ -57,7 +57,7 @@ final class ModelSite {
     /// What the cluster showed when it last ran.
     private Map<String, Served> served = Map.of();
 
-    private GroupCopy copy = GroupCopy.getDefaultInstance();
+    private Map<String, BackupMark> marks = Map.of();
 
     /// The disks of a cluster, and the steps that have made them.
     private record Disks(Image image, String life, String origin) {}
@@ -127,7 +127,7 @@ final class ModelSite {
         other.earlierRestores = earlierRestores;
         other.savedSecond = savedSecond;
         other.served = served;
-        other.copy = copy;
+        other.marks = marks;
         return other;
     }
 
@@ -162,7 +162,7 @@ final class ModelSite {
                         disks.origin,
                         nodes,
                         newest,
-                        new TreeSet<>(SurveyedGroup.refusals(copy)),
+                        Maps.filterValues(marks, SavedData::awaitsTakeOver).keySet(),
                         expected)
                 .toString();
     }
@@ -175,16 +175,8 @@ final class ModelSite {
         return nodes > 1 && served.containsKey(tenant);
     }
 
-    boolean isEntitled() {
-        return expected.entitled;
-    }
-
     boolean hasStandby() {
         return standby != null;
-    }
-
-    GroupCopy copy() {
-        return copy;
     }
 
     private Disks newLife(Image image, String origin) {
@@ -209,13 +201,13 @@ final class ModelSite {
                             work.on(node);
                             expected.checkAccess(node);
                             served = Served.by(node);
-                            copy =
-                                    NodeSurveys.copy(
-                                                    node.tenants.manifest(),
-                                                    "g1",
-                                                    node.group.store().applied(),
-                                                    node.group::keyspace)
-                                            .build();
+                            marks = new TreeMap<>();
+                            node.directory
+                                    .hosted()
+                                    .forEach(tenant ->
+                                            marks.put(
+                                                    tenant.tenant().name(),
+                                                    tenant.state().backup()));
                         });
     }
 
@@ -379,10 +371,6 @@ final class ModelSite {
         nodes--;
     }
 
-    void replaceNodes() {
-        nodes = 3;
-    }
-
     void forceStale() throws Exception {
         replaceCluster(forced(oldDisks, "stale", 0));
     }
@@ -490,8 +478,7 @@ final class ModelSite {
     void restoreTenant(boolean earlier) throws Exception {
         Moment moment = moments.getFirst();
         // Only a cluster that is backed up already may replace saved data by an import.
-        expected.entitled &=
-                copy.getTenantsOrThrow(StandaloneManifest.CATALOG).getBackup().getHeld();
+        expected.entitled &= marks.get(StandaloneManifest.CATALOG).getHeld();
         run(node -> {
             if (node.tenants.get().named(ACME) == null) {
                 create(node, ACME);
@@ -582,16 +569,5 @@ final class ModelSite {
         standby = null;
         expected.ended.add(ACME);
         assertThat(served).containsKey(ACME);
-    }
-
-    /// Returns whether the cluster has every saved write that the operator has not chosen to replace.
-    boolean hasAllSaved() {
-        return expected.replaced.contains(Expectations.ALL)
-                || expected.saved.entrySet().stream()
-                        .allMatch(before ->
-                                expected.replaced.contains(before.getKey())
-                                        || served.getOrDefault(before.getKey(), Served.NONE)
-                                                .value()
-                                                .startsWith(before.getValue().value()));
     }
 }

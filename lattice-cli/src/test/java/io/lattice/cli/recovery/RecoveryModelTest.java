@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Takes a [ModelSite] back in time in every way, and then follows the advice of `lattice recover`.
+/// Takes a [ModelSite] back in time in every way.
 /// `-Dmodel.depth=N` sets the length up to which all sequences run.
 @Tag("faults")
 class RecoveryModelTest {
@@ -106,10 +106,6 @@ class RecoveryModelTest {
             }
             return next;
         }
-
-        void recover() {
-            then("recover", site -> new ModelOperator(site).recover());
-        }
     }
 
     /// Thousands of stores are opened, each with several fsyncs.
@@ -158,9 +154,7 @@ class RecoveryModelTest {
             return Optional.empty();
         }
         Sequence next = sequence.then(step.name, step.action);
-        if (seen.add("recover " + next.site.cluster())) {
-            next.recover();
-        }
+
         return seen.add(next.site.state()) ? Optional.of(next) : Optional.empty();
     }
 
@@ -183,7 +177,6 @@ class RecoveryModelTest {
         for (String name : Splitter.on(", ").split(names)) {
             sequence = sequence.then(name, Maps.uniqueIndex(STEPS, Step::name).get(name).action);
         }
-        sequence.recover();
     }
 
     @ParameterizedTest
@@ -214,6 +207,5 @@ class RecoveryModelTest {
             Step step = possible.get(random.nextInt(possible.size()));
             sequence = sequence.then(step.name, step.action);
         }
-        sequence.recover();
     }
 }

@@ -79,7 +79,7 @@ class RunbooksTest {
         members.kill(1);
 
         members.start(0, "a", cluster("a", "b"), FORCE);
-        members.awaitLog(0, "found the option in two starts in a row");
+        members.awaitLog(0, "cluster.allow_repeated_force");
 
         members.start(0, "a", cluster("a", "b"));
         members.start(1, "b", cluster("a", "b"), EXISTING);
@@ -87,6 +87,43 @@ class RunbooksTest {
         members.kill(1);
         members.start(0, "a", cluster("a", "b"), FORCE);
         members.await(0, "put", "k", "forced again");
+
+        TestCluster.deleteTree(members.data(1));
+        members.start(1, "b", cluster("a", "b"), EXISTING);
+        members.await(1, "put", "k", "joined again");
+        members.kill(1);
+        List<String> agent =
+                new ArrayList<>(List.of("env", "LATTICE_CLUSTER_ALLOW_REPEATED_FORCE=true"));
+        agent.addAll(Tools.lattice());
+        agent.add("etcd");
+        members.start(agent, 0, "a", cluster("a", "b"), FORCE);
+        assertThat(members.await(0, "get", "k", "--print-value-only")).isEqualTo("joined again\n");
+    }
+
+    @Test
+    void aMemberThatIsRemovedAndAddedAgainAtOnceGetsAVote() {
+        String all = cluster("a", "b") + ",c=" + members.peer(2);
+        IntStream.range(0, 3)
+                .forEach(member -> members.start(member, "abc".substring(member, member + 1), all));
+        String lost = members.id(2);
+        members.kill(2);
+        TestCluster.deleteTree(members.data(2));
+        members.await(0, "member", "remove", lost);
+        members.await(0, "member", "add", "c", "--learner", "--peer-urls=" + members.peer(2));
+        members.start(2, "c", all, EXISTING);
+
+        String added = members.id(2);
+        Await.until(
+                "the learner is promoted",
+                EtcdMembers.LIMIT,
+                () -> {
+                    // A promotion that has timed out may still take effect.
+                    var _ = members.etcdctl(0).run("member", "promote", added);
+                    return !members.await(0, "member", "list").contains("true");
+                },
+                members::logTails);
+        members.kill(1);
+        members.await(0, "put", "k", "with the new vote");
     }
 
     @Test

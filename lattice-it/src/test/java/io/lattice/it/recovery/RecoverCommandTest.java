@@ -16,6 +16,7 @@ import io.lattice.it.GrownCluster;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
@@ -93,6 +94,10 @@ class RecoverCommandTest {
 
     /// Waits until `lattice recover` on a node offers exactly these choices, and returns its advice.
     private RecoveryAdvice advice(int node, Choice.Kind... kinds) {
+        return advice(node, "", kinds);
+    }
+
+    private RecoveryAdvice advice(int node, String options, Choice.Kind... kinds) {
         RecoveryAdvice.Builder advice = RecoveryAdvice.newBuilder();
         Await.until(
                 "the choices are " + List.of(kinds),
@@ -101,7 +106,9 @@ class RecoverCommandTest {
                     JsonFormat.parser()
                             .merge(
                                     lattice(
-                                                    "lattice recover --json --config "
+                                                    "lattice recover --json "
+                                                            + options
+                                                            + "--config "
                                                             + cluster.node(node).config())
                                             .orThrow()
                                             .out(),
@@ -203,29 +210,41 @@ class RecoverCommandTest {
         String fingerprint =
                 "find %s -printf '%%p %%s %%T@\\n'".formatted(cluster.node(0).directory());
         String before = shell(fingerprint);
-        RecoveryAdvice advice = advice(0, START, FORCE, RESTORE);
+        RecoveryAdvice advice = advice(0, START, FORCE);
 
         assertThat(shell(fingerprint)).isEqualTo(before);
-        assertThat(advice.toString())
-                .contains(
-                        "is stopped, and has",
-                        "tenant acme up to revision " + revision,
-                        "newest copy that was found is on n1");
+        assertThat(advice.toString()).contains("n1 has all that the others have");
+        assertThat(advice.getCopiesList())
+                .map(row -> row.getName() + " " + row.getState())
+                .containsExactly(
+                        "n1 stopped", "n2 does not respond", "n3 does not respond", "backup saved");
+        assertThat(advice.getCopies(0).getRevisionsMap()).containsEntry("acme", revision);
         follow(advice.getChoices(1));
         awaitServed("last");
         assertThat(grown.put(1, "acme", "key", "next")).isGreaterThan(1_000_000_000);
     }
 
     @Test
-    void aSurvivorThatMissedOnlyABackupIsToldOfTheTakeOver() {
+    void aSurvivorThatMissedOnlyAChangeOfUsersIsNotRecommended() {
         start("saved-again", 3, 3);
         awaitServed("first");
         cluster.takeDown(0);
+        grown.await(
+                "the role",
+                () ->
+                        new Etcdctl(cluster.clientUrl(1), null).run("role", "add", "reader").exit()
+                                == 0);
         grown.await("a backup without n1", () -> grown.lattice("backup", "now").exit() == 0);
         lose(1, 2);
 
-        assertThat(advice(0, START, FORCE, RESTORE).getChoices(1).getLossesList())
-                .anyMatch(loss -> loss.contains("acme") && loss.contains("waits for a take-over"));
+        advice(0, START, RESTORE);
+
+        Choice force = advice(0, "--keep n1 ", START, FORCE).getChoices(1);
+        assertThat(force.getLossesList())
+                .contains(
+                        "any changes that only the backup has in the users and roles of tenant default");
+        follow(force);
+        awaitServed("first");
     }
 
     @Test
@@ -238,16 +257,19 @@ class RecoverCommandTest {
         cluster.takeAllDown();
         shell("rm -r %s; mv %<s.image %<s".formatted(cluster.node(0).directory()));
 
-        assertThat(advice(0, RESTORE, START).getChoices(1).getLosses(0))
-                .contains("only the backup has: tenant acme up to revision 3");
+        assertThat(advice(0, "--keep n1 ", START).toString())
+                .contains("revision 3 of tenant acme, which the backup has");
         cluster.startAll();
         grown.lattice("backup", "now").orThrow();
-        follow(advice(0, RESTORE, RESTORE, TAKE_OVER).getChoices(0));
+        advice(0, TAKE_OVER, RESTORE);
+        follow(advice(0, "--keep backup-1 ", RESTORE).getChoices(0));
         awaitServed("newest");
 
         lose(0);
         cluster.startAll();
-        RecoveryAdvice advice = advice(0, RESTORE, TAKE_OVER);
+        assertThat(advice(0, "--keep n1 ", TAKE_OVER).getChoices(0).getLosses(0))
+                .contains("of tenant acme, which the backup has");
+        RecoveryAdvice advice = advice(0, RESTORE);
         grown.await("the problem", () -> grown.lattice("status").out().contains("PROBLEM"));
         follow(advice.getChoices(0));
         awaitServed("newest");
@@ -261,9 +283,8 @@ class RecoverCommandTest {
         IntStream.of(0, 1).forEach(cluster::startNode);
         IntStream.of(0, 1).forEach(cluster::awaitReady);
 
-        RecoveryAdvice advice = advice(0, RESTORE, REPLACE_DISK);
-
-        assertThat(advice.getChoices(1).getLossesList()).containsExactly("all data on n3");
+        RecoveryAdvice advice = advice(0, RESTORE);
+        assertThat(advice.getChoices(0).getCondition()).contains("the data of n3 is lost");
         follow(advice.getChoices(0));
         awaitServed("first");
     }
@@ -302,19 +323,22 @@ class RecoverCommandTest {
         grown.await(
                 "all copies are known",
                 () -> {
-                    Choice first = advice(0, FORCE, RESTORE).getChoices(0);
+                    Choice first = advice(0, FORCE).getChoices(0);
                     return first.getTitle().contains("group g2") && first.getCondition().isEmpty();
                 });
-        Choice force = advice(0, FORCE, RESTORE).getChoices(0);
+        Choice force = advice(0, FORCE).getChoices(0);
         assertThat(force.getLossesList())
                 .noneMatch(loss -> loss.contains("backup") || loss.contains("last writes"));
-        int last = force.getStepsCount() - 1;
-        follow(force.toBuilder().removeSteps(last).build());
+        int last = force.getStepsCount() - 2;
+        follow(Choice.newBuilder().addAllSteps(force.getStepsList().subList(0, last)).build());
         // As a voter at its former address, n3 would cost g2 its majority.
         grown.await(
                 "g2 turns n3 away until its address is announced",
                 () -> cluster.process(0).sharedLogText().contains("nothing answers at " + former));
-        follow(Choice.newBuilder().addSteps(force.getSteps(last)).build());
+        follow(
+                Choice.newBuilder()
+                        .addAllSteps(force.getStepsList().subList(last, last + 2))
+                        .build());
         awaitServed("first");
     }
 
@@ -342,7 +366,9 @@ class RecoverCommandTest {
                 "\n[upgrade]\nheld_level = 3\n",
                 StandardOpenOption.APPEND);
 
-        follow(advice(0, RESTORE).getChoices(0));
+        Choice restore = advice(0, RESTORE).getChoices(0);
+        // The last step is a backup, which fails for the closed tenant.
+        follow(restore.toBuilder().removeSteps(restore.getStepsCount() - 1).build());
 
         cluster.awaitReady();
         grown.await(

@@ -33,16 +33,18 @@ class RecoveryPagesTest {
     private static final String DRILL = "drill.md#Steps";
     private static final String END_ALARM = "free-space.md#End the NOSPACE alarm";
     private static final String AUTO_COMPACT = "free-space.md#Compact the history automatically";
-    private static final String RECOVER = "recover.md#Recover";
-    private static final String FORCE_GROUP = "lost-majority.md#Force the group";
-    private static final String RESTORE_GROUP = "lost-majority.md#Restore the group";
+    private static final String RECOVER = "recover.md#Ask for advice";
+    private static final String STOP_GROUP = "recover.md#Stop the nodes";
+    private static final String FORCE_GROUP = "recover.md#Keep a node's copy";
+    private static final String RESTORE_GROUP = "recover.md#Or keep the backup";
+    private static final String JOIN = "recover.md#Let the others join";
     private static final String GIVE_UP_GROUP = "lost-majority.md#Give up the group";
-    private static final String REBUILD_CATALOG = "lost-majority.md#If the catalog has gone back";
-    private static final String VERIFY = "lost-majority.md#Verify";
+    private static final String REBUILD_CATALOG = "lost-majority.md#If the catalog is outdated";
+    private static final String VERIFY = "recover.md#Verify";
 
     private static final String REPLACE_DISK = "replace-a-disk.md#Steps";
     private static final String VERIFY_DISK = "replace-a-disk.md#Verify";
-    private static final String RESTORE_CLUSTER = "restore.md#Restore a cluster";
+
     private static final String RESTORE_TENANT = "restore.md#Restore into a running cluster";
     private static final String RESTORE_OWN_NAME = "restore.md#Restore a tenant under its own name";
     private static final String RESTORE_FILE = "restore.md#Restore to a file";
@@ -247,7 +249,7 @@ class RecoveryPagesTest {
     }
 
     @Test
-    @Follows({RECOVER, FORCE_GROUP, VERIFY, START_OVER})
+    @Follows({RECOVER, STOP_GROUP, FORCE_GROUP, JOIN, VERIFY, START_OVER})
     void forcingTheSecondGroupLeavesTheFirstServing() {
         force("g2", site.g2, site.shop, first);
 
@@ -281,13 +283,24 @@ class RecoveryPagesTest {
                 manual.open(RECOVER).next("lattice recover"),
                 "Force group %s from the copy on %s".formatted(name, kept.name()));
 
-        Manual.Section steps = manual.open(FORCE_GROUP);
-        onEach(group, steps.next(Host.STOP));
-        assertThat(kept.run(steps.next("lattice force")))
+        onEach(group, manual.open(STOP_GROUP).next(Host.STOP));
+        assertThat(kept.run(manual.open(FORCE_GROUP).next("lattice force")))
                 .contains("only voter of group " + name, "raised by 1000000000");
         neighbour.write(neighbourHost.alone());
-        onEach(others, steps.next("mv"));
+        join(List.of(kept), others);
+    }
+
+    private void join(List<Host> kept, List<Host> others) {
+        Manual.Section steps = manual.open(JOIN);
+        onEach(kept, steps.next(Host.START));
+        onEach(kept, steps.next("readyz"));
+        onEach(others, withoutMissingDirectories(steps.next("mv")));
         others.forEach(Host::awaitReady);
+    }
+
+    /// The page says to skip a directory that no longer exists.
+    private static String withoutMissingDirectories(String block) {
+        return block.replaceAll("(?m)^mv (\\S+) .*", "test ! -e $1 || $0");
     }
 
     @Test
@@ -325,23 +338,24 @@ class RecoveryPagesTest {
     }
 
     private void restoreGroup(String name, List<Host> group) {
-        Manual.Section steps = manual.open(RESTORE_GROUP);
-        onEach(group, steps.next("backup restore").replace("g2", name));
-        onEach(group, steps.next(Host.START));
-        group.forEach(Host::awaitReady);
+        restore(name, group.getFirst());
+        join(group.subList(0, 1), group.subList(1, group.size()));
+    }
+
+    private void restore(String group, Host host) {
+        host.run(
+                withoutMissingDirectories(
+                        manual.open(RESTORE_GROUP).next("backup restore").replace("g1", group)));
     }
 
     @Test
-    @Follows(RESTORE_CLUSTER)
+    @Follows({STOP_GROUP, RESTORE_GROUP, JOIN})
     void restoringTheClusterAfterACleanStopLosesNothing() {
-        Manual.Section steps = manual.open(RESTORE_CLUSTER);
-        onEach(site.production(), steps.next(Host.STOP));
-        String restore = steps.next("backup restore");
-        onEach(site.g1, restore);
-        onEach(site.g2, restore.replace("g1", "g2"));
-        onEach(site.production(), steps.next(Host.START));
-        site.production().forEach(Host::awaitReady);
-
+        onEach(site.production(), manual.open(STOP_GROUP).next(Host.STOP));
+        restore("g1", site.g1.getFirst());
+        restore("g2", site.g2.getFirst());
+        List<Host> kept = List.of(site.g1.getFirst(), site.g2.getFirst());
+        join(kept, site.production().stream().filter(host -> !kept.contains(host)).toList());
         verify();
         startStandbyOver();
     }

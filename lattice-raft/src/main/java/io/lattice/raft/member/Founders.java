@@ -1,8 +1,10 @@
 package io.lattice.raft.member;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -61,6 +63,14 @@ public final class Founders implements AutoCloseable {
         this.file = file;
         this.identity = Map.copyOf(identity);
         this.groups = groups(stored);
+    }
+
+    /// Reads the records in a data directory without locking it. The result must not be changed.
+    static Founders read(Path dataDirectory) throws IOException {
+        return new Founders(
+                new IdentityFile(List.of(dataDirectory)),
+                Map.of(),
+                Objects.requireNonNullElseGet(IdentityFile.read(dataDirectory), Properties::new));
     }
 
     private static Map<UUID, Group> groups(Properties stored) {

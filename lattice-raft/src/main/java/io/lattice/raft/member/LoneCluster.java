@@ -26,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -105,7 +104,7 @@ public record LoneCluster(
                             .keySet();
             if (members.size() > 1) {
                 throw new DirectoryException(
-                        "--force-new-cluster: found the option in two starts in a row, and group %s has grown to %s since; allowed one start. Remove the option. If the others are lost again, run `lattice force` first"
+                        "--force-new-cluster was given at the last start too, and group %s has grown to %s since. Remove the option. If the other members are lost again, run `lattice force` first. To obey the option at every start, as etcd does, set cluster.allow_repeated_force = true, or the variable LATTICE_CLUSTER_ALLOW_REPEATED_FORCE=true"
                                 .formatted(group.name(), new TreeSet<>(members)));
             }
         }
@@ -116,7 +115,7 @@ public record LoneCluster(
     private static void detachFromEtcd(RestoredState state, StoreOptions options)
             throws IOException {
         if (state.isWaiting() && state.term() > 0) {
-            state.rename("forced-" + UUID.randomUUID());
+            state.rename(RestoredState.forcedOrigin());
             RestoredState.rewind(state.database(), options, /* keepMembers= */ false);
         }
     }
@@ -209,7 +208,7 @@ public record LoneCluster(
         state.discard();
         LogPosition end =
                 state.make(
-                        "forced-" + UUID.randomUUID(),
+                        RestoredState.forcedOrigin(),
                         database ->
                                 OfflineState.copyWhole(
                                         store(group),

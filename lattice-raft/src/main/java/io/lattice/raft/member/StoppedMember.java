@@ -1,6 +1,7 @@
 package io.lattice.raft.member;
 
 import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.log.LogEntries;
 import io.lattice.raft.log.LogRepair;
 import io.lattice.raft.log.RaftFolders;
@@ -16,22 +17,30 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /// What the directories of a stopped node hold of one Raft group.
 ///
 /// @param addresses the Raft addresses of the members, by node id
-/// @param state null if the data is restored, forced or being fetched
-public record StoppedMember(
-        long logId, Map<String, String> addresses, OfflineState.@Nullable Replayed state) {
-    private static final StoppedMember PENDING = new StoppedMember(0, Map.of(), null);
+/// @param pending whether the data is restored or forced, and has no log yet
+public record StoppedMember(long logId, Map<String, String> addresses, boolean pending) {
+    private static final StoppedMember PENDING = new StoppedMember(0, Map.of(), true);
 
-    /// Reads a member as a start would, but in a temporary copy. Returns null if the node has no data of the group.
+    /// Reads a member as a start would, but in a temporary copy. Returns null if the node has no data of the group,
+    /// or was still fetching it.
     ///
     /// @param scratch a directory that does not exist yet
+    /// @param reader receives the state, unless it is pending
     /// @throws DirectoryException if the node would refuse to start on its directories
-    public static @Nullable StoppedMember read(NodeSettings node, GroupSettings group, Path scratch)
+    public static @Nullable StoppedMember read(
+            NodeSettings node,
+            GroupSettings group,
+            Path scratch,
+            Consumer<OfflineState.Replayed> reader)
             throws IOException {
         Path data = scratch.resolve("data");
         Path wal = scratch.resolve("wal");
@@ -46,11 +55,12 @@ public record StoppedMember(
                         NodeSettings.currentBoot());
         try (RaftIdentity identity = copyIdentity(node, copy)) {
             Founders founders = identity.founders();
-            if (group.restoredState(node).isWaiting() || founders.isFetching(group.id())) {
+            if (group.restoredState(node).isWaiting()) {
                 return PENDING;
             }
             return FileTrees.exists(group.storeDirectory(node.dataDirectory()))
-                    ? replay(node, copy, group, founders)
+                            && !founders.isFetching(group.id())
+                    ? replay(node, copy, group, founders, reader)
                     : null;
         } catch (AccessDeniedException | NoSuchFileException e) {
             throw new IOException(
@@ -83,7 +93,11 @@ public record StoppedMember(
     }
 
     private static StoppedMember replay(
-            NodeSettings node, NodeSettings copy, GroupSettings group, Founders founders)
+            NodeSettings node,
+            NodeSettings copy,
+            GroupSettings group,
+            Founders founders,
+            Consumer<OfflineState.Replayed> reader)
             throws IOException {
         Path store = group.storeDirectory(copy.dataDirectory());
         RaftFolders folders = new RaftFolders(copy.walDirectory(), group.id());
@@ -95,10 +109,24 @@ public record StoppedMember(
                             .formatted(group.name(), node.walDirectory()));
         }
         var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store));
-        return new StoppedMember(
-                founders.logId(group.id()),
-                addresses(folders),
-                OfflineState.replay(store, sink -> LogEntries.read(folders.log(), sink)));
+        OfflineState.replay(
+                store,
+                sink -> LogEntries.read(folders.log(), sink),
+                KnownIndex.read(folders.log()),
+                reader);
+        return new StoppedMember(founders.logId(group.id()), addresses(folders), false);
+    }
+
+    /// Returns the id of the log that a node has or fetches, or nothing if it has never entered the group.
+    public static OptionalLong logId(NodeSettings node, UUID group) throws IOException {
+        if (RaftIdentity.nodeOf(node.dataDirectory()).isEmpty()) {
+            return OptionalLong.empty();
+        }
+        try (Founders founders = Founders.read(node.dataDirectory())) {
+            return founders.isLogMade(group) || founders.logId(group) != 0
+                    ? OptionalLong.of(founders.logId(group))
+                    : OptionalLong.empty();
+        }
     }
 
     /// Returns the addresses in a log's last committed configuration, by node id.

@@ -127,9 +127,12 @@ public final class AgreedManifest implements ManifestSource {
 
     /// Replaces the recorded members, if there are any, before the node starts a fresh Raft log.
     /// The recorded index is reset, so every entry of that log counts as more recent.
-    public static void beginLog(Path dataDirectory, Manifest.Group members) throws IOException {
+    ///
+    /// @param given whether an operator has named the members, so that they count instead of the configured ones
+    public static void beginLog(Path dataDirectory, Manifest.Group members, boolean given)
+            throws IOException {
         MembersFile file = new MembersFile(dataDirectory);
-        if (file.read().isPresent()) {
+        if (given || file.read().isPresent()) {
             file.write(new MembersFile.Known(members, 0, false));
         }
     }

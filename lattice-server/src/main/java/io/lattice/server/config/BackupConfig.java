@@ -4,6 +4,9 @@ import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.S3Options;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The configuration sections `backup` and `encryption`.
@@ -23,4 +26,35 @@ public record BackupConfig(
 
     /// The retention unless one is configured.
     public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
+
+    /// Returns whether a variable is one that [#locationVariables] can have. No other may be taken from another node.
+    public static boolean isLocationVariable(String name) {
+        return name.startsWith("LATTICE_BACKUP_") || name.equals("LATTICE_ENCRYPTION_KEYRING_PATH");
+    }
+
+    /// Returns the variables with which another process finds the backup. They leave out the keyring's program, whose
+    /// arguments may be secret.
+    public Map<String, String> locationVariables() {
+        if (to == null) {
+            return Map.of();
+        }
+        Map<String, String> variables = new HashMap<>();
+        BiConsumer<String, @Nullable Object> set =
+                (name, value) -> {
+                    if (value != null) {
+                        variables.put("LATTICE_" + name, value.toString());
+                    }
+                };
+        set.accept("BACKUP_TO", to);
+        set.accept("BACKUP_S3_ENDPOINT", s3.endpoint());
+        set.accept("BACKUP_S3_REGION", s3.region());
+        set.accept("BACKUP_S3_PATH_STYLE", s3.pathStyle());
+        set.accept("BACKUP_S3_CA_PATH", s3.ca());
+        set.accept("BACKUP_S3_CREDENTIALS_PATH", s3.credentials());
+        set.accept("BACKUP_S3_INSTANCE_CREDENTIALS", s3.instanceCredentials() ? "true" : null);
+        set.accept(
+                "ENCRYPTION_KEYRING_PATH",
+                keyring instanceof KeyringSource.File(var path) ? path : null);
+        return variables;
+    }
 }

@@ -206,6 +206,7 @@ final class ConfigAssembler {
                 peers,
                 orElse(settings.get(PlacementKeys.CLUSTER_JOIN), List.of()),
                 settings.getOrDefault(ConfigKeys.CLUSTER_INITIAL_STATE),
+                settings.getOrDefault(ConfigKeys.CLUSTER_ALLOW_REPEATED_FORCE),
                 urls == null || urls.isEmpty() ? List.of(clientUrl(grpc, raftAddress)) : urls,
                 givenId != null,
                 raftTls,

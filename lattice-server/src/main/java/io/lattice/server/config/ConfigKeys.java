@@ -107,6 +107,8 @@ final class ConfigKeys {
                     "cluster.initial_state",
                     ValueType.choice(InitialState.class),
                     InitialState.NEW);
+    static final ConfigKey<Boolean> CLUSTER_ALLOW_REPEATED_FORCE =
+            ConfigKey.withDefault("cluster.allow_repeated_force", ValueType.bool(), false);
     static final ConfigKey<List<URI>> CLUSTER_CLIENT_URLS =
             ConfigKey.optional("cluster.client_urls", ValueType.list(ValueType.listenUrl()));
     static final ConfigKey<Boolean> CLUSTER_INSECURE =
@@ -460,6 +462,7 @@ final class ConfigKeys {
                     CLUSTER_RAFT_ADDRESS,
                     CLUSTER_PEERS,
                     CLUSTER_INITIAL_STATE,
+                    CLUSTER_ALLOW_REPEATED_FORCE,
                     CLUSTER_CLIENT_URLS,
                     CLUSTER_INSECURE,
                     CLUSTER_PEER_CERTIFICATES,

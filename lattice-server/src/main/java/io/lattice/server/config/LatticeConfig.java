@@ -86,6 +86,7 @@ public record LatticeConfig(
                         peers,
                         cluster.join(),
                         cluster.initialState(),
+                        cluster.allowRepeatedForce(),
                         cluster.clientUrls(),
                         cluster.nodeIdGiven(),
                         cluster.tls(),
@@ -209,6 +210,7 @@ public record LatticeConfig(
     /// @param join the Raft addresses at which a node outside the first group asks for the catalog;
     ///     empty on a member of that group
     /// @param initialState what the node does when it has no data; ignored with a control plane
+    /// @param allowRepeatedForce whether `--force-new-cluster` is obeyed in two starts in a row
     /// @param clientUrls the client URLs that MemberList shows for this node; never empty
     /// @param nodeIdGiven whether the node id was configured; otherwise it is the host name
     /// @param tls the TLS files for dialling peers, and for the Raft port unless that is plain
@@ -225,6 +227,7 @@ public record LatticeConfig(
             List<Peer> peers,
             List<HostPort> join,
             InitialState initialState,
+            boolean allowRepeatedForce,
             List<URI> clientUrls,
             boolean nodeIdGiven,
             @Nullable TlsFiles tls,

@@ -98,6 +98,7 @@ final class OptionSettings {
                                 && !name.startsWith("LATTICE_SOURCES_")
                                 && !name.startsWith("LATTICE_UPGRADE_")
                                 && !name.equals("LATTICE_ADMIN_IDENTITIES")
+                                && !name.equals("LATTICE_CLUSTER_ALLOW_REPEATED_FORCE")
                                 && !name.equals("LATTICE_RAFT_AVOID_LEADERSHIP")
                                 && !name.equals("LATTICE_RAFT_COMPARE_HEALTH")
                                 && !name.equals("LATTICE_RAFT_SELF_REPAIR")

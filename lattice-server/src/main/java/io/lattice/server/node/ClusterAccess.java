@@ -27,7 +27,6 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.NodeChannels;
 import io.lattice.raft.RaftHost;
-import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.admin.AdminParts;
@@ -192,13 +191,7 @@ final class ClusterAccess implements AutoCloseable {
                 config.tenants().defaultTenant());
     }
 
-    private void addHandlers() throws IOException {
-        NodeSettings node = RaftMapping.node(config);
-        service.handle(
-                GroupsGrpc.getSurveyMethod(),
-                (_, _) ->
-                        NodeSurveys.ofRunning(
-                                config, node, manifests.source(), Objects.requireNonNull(groups)));
+    private void addHandlers() {
         GroupHandlers.addTo(service, this::isUncompared);
         followed.addTo(service);
         service.handle(GroupsGrpc.getIntroduceMethod(), (_, _) -> introductions.own());
@@ -319,6 +312,16 @@ final class ClusterAccess implements AutoCloseable {
     /// Lets other nodes reach this node's groups, as each of them becomes ready.
     void offer(RaftHost host, HostedGroups hosted) {
         groups = hosted;
+        service.handle(
+                GroupsGrpc.getSurveyMethod(),
+                (request, _) ->
+                        new NodeSurveys(config, manifests.source().current(), request)
+                                .ofRunning(
+                                        host,
+                                        hosted,
+                                        manifests instanceof OwnManifests own
+                                                ? own.source().rivalNodes()
+                                                : List.of()));
         host.serve(service.bindService(), life);
         introductions.start();
     }

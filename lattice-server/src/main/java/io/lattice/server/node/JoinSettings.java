@@ -3,6 +3,8 @@ package io.lattice.server.node;
 import io.lattice.server.catalog.MembersFile;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -28,15 +30,33 @@ public record JoinSettings(boolean etcd, String scheme) {
     ///
     /// @param members the Raft addresses of all members, by node id
     public String text(Map<String, String> members) {
-        String form = etcd ? "%s=" + scheme + "://%s" : "\"%s=%s\"";
-        String list =
+        return text(members, "existing");
+    }
+
+    /// Does the same with a value for `--initial-cluster-state`.
+    public String text(Map<String, String> members, String state) {
+        List<String> peers =
                 new TreeMap<>(members)
                         .entrySet().stream()
-                                .map(member -> form.formatted(member.getKey(), member.getValue()))
-                                .collect(Collectors.joining(etcd ? "," : ", "));
+                                .map(member ->
+                                        member.getKey()
+                                                + "="
+                                                + (etcd ? scheme + "://" : "")
+                                                + member.getValue())
+                                .toList();
         return etcd
-                ? "--initial-cluster=" + list + " --initial-cluster-state=existing"
-                : "cluster.peers = [" + list + "]";
+                ? "--initial-cluster=%s --initial-cluster-state=%s"
+                        .formatted(String.join(",", peers), state)
+                : key("cluster.peers", peers);
+    }
+
+    /// Returns the configuration key with which a node outside the first group finds that group's members.
+    public static String ofOutsider(Map<String, String> members) {
+        return key("cluster.join", new TreeMap<>(members).values());
+    }
+
+    private static String key(String name, Collection<String> values) {
+        return values.stream().collect(Collectors.joining("\", \"", name + " = [\"", "\"]"));
     }
 
     /// Returns the sentence to append to an error that may lead an operator to empty a node, if that node

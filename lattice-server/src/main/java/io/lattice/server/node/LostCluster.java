@@ -1,8 +1,13 @@
 package io.lattice.server.node;
 
+import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.groups.GroupsService;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.raft.PeerCensus;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.PeerTls;
+import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,15 +31,23 @@ public final class LostCluster implements AutoCloseable {
     ///
     /// @throws IOException if the port or a certificate cannot be used
     public LostCluster(LatticeConfig config) throws IOException {
+        this.others = RaftMapping.otherPeers(config.cluster());
+        this.census = census(config, certificates, false);
+    }
+
+    /// Opens the Raft port of a node that has not started. `lattice recover` finds the node there.
+    ///
+    /// @param hasData whether the node has data of the first group
+    static PeerCensus census(LatticeConfig config, TlsReloader certificates, boolean hasData)
+            throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
-        this.others = RaftMapping.otherPeers(cluster);
-        this.census =
-                new PeerCensus(
-                        RaftMapping.settings(
-                                config,
-                                List.of(),
-                                RaftMapping.peerTls(
-                                        cluster, RaftMapping.tls(cluster, certificates))));
+        Manifest manifest = OwnManifests.ofSurvivor(config);
+        GroupsService service = new GroupsService(_ -> null);
+        service.handle(
+                GroupsGrpc.getSurveyMethod(),
+                (request, _) -> new NodeSurveys(config, manifest, request).ofWaiting(hasData));
+        PeerTls tls = RaftMapping.peerTls(cluster, RaftMapping.tls(cluster, certificates));
+        return new PeerCensus(RaftMapping.settings(config, List.of(), tls), service.bindService());
     }
 
     /// Blocks until all peers say that they have no data, or one of them leads the cluster. A peer

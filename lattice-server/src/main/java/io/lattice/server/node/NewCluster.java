@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /// Implements `lattice start --force-new-cluster`: makes this node the only voter of its Raft
 /// groups before the node starts. Like etcd's option of that name, it recovers a cluster that has
@@ -33,7 +34,12 @@ public final class NewCluster {
             throws IOException, InterruptedException {
         Path mark = config.paths().dataDir().resolve(MARK);
         if (forces) {
-            var _ = force(config, 0, FileTrees.exists(mark));
+            var _ =
+                    force(
+                            config,
+                            0,
+                            Map.of(),
+                            FileTrees.exists(mark) && !config.cluster().allowRepeatedForce());
             Files.write(mark, new byte[0]);
             FileTrees.sync(config.paths().dataDir());
         } else if (FileTrees.exists(mark)) {
@@ -42,12 +48,15 @@ public final class NewCluster {
     }
 
     /// Forces without a start, raises each tenant's revision by `bump`, and returns the names of the forced groups.
-    public static List<String> force(LatticeConfig given, long bump)
+    ///
+    /// @param members the Raft addresses of the first group's future voters, by node id; empty to keep the members
+    public static List<String> force(LatticeConfig given, long bump, Map<String, String> members)
             throws IOException, InterruptedException {
-        return force(given, bump, false);
+        return force(given, bump, members, false);
     }
 
-    private static List<String> force(LatticeConfig given, long bump, boolean repeated)
+    private static List<String> force(
+            LatticeConfig given, long bump, Map<String, String> members, boolean repeated)
             throws IOException, InterruptedException {
         LatticeConfig config = LatticeNode.named(given);
         boolean standalone =
@@ -57,7 +66,10 @@ public final class NewCluster {
                     standalone
                             ? OwnManifests.ofSurvivor(config)
                             : ofControlPlane(config, certificates);
-            List<Placement> placements = Placement.atLeastOne(config, manifest);
+            List<Placement> placements =
+                    Placement.atLeastOne(config, manifest).stream()
+                            .map(place -> withMembers(config, place, members))
+                            .toList();
             return ForcedCluster.make(
                     RaftMapping.settings(
                             config,
@@ -73,13 +85,31 @@ public final class NewCluster {
                             if (Placement.isAgreed(config, placement.group())) {
                                 AgreedManifest.beginLog(
                                         config.paths().dataDir(),
-                                        AgreedManifest.readdressed(config, placement.members()));
+                                        placement.members(),
+                                        !members.isEmpty());
                             }
                         }
                     });
         } catch (DirectoryException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    private static Placement withMembers(
+            LatticeConfig config, Placement placement, Map<String, String> members) {
+        if (!Placement.isAgreed(config, placement.group())) {
+            return placement;
+        }
+        List<Manifest.Replica> given =
+                members.entrySet().stream()
+                        .map(member -> new Manifest.Replica(member.getKey(), member.getValue()))
+                        .toList();
+        return new Placement(
+                placement.group(),
+                given.isEmpty()
+                        ? AgreedManifest.readdressed(config, placement.members())
+                        : new Manifest.Group(given),
+                placement.self());
     }
 
     private static Manifest ofControlPlane(LatticeConfig config, TlsReloader certificates)

@@ -2,83 +2,139 @@ package io.lattice.server.node;
 
 import com.google.common.collect.Maps;
 import io.lattice.cp.manifest.Manifest;
-import io.lattice.cp.manifest.ManifestSource;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.recovery.GroupCopy;
 import io.lattice.proto.recovery.GroupLayout;
 import io.lattice.proto.recovery.NodeSurvey;
+import io.lattice.proto.recovery.SurveyRequest;
 import io.lattice.proto.recovery.TenantData;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.RaftHost;
 import io.lattice.raft.log.DirectoryException;
-import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.member.StoppedMember;
-import io.lattice.server.catalog.CatalogManifest;
+import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.server.recovery.Fingerprints;
 import io.lattice.statemachine.apply.LogPosition;
+import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.raft.OfflineState;
+import io.lattice.statemachine.keyspace.Keyspaces;
+import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.transfer.UserRecords;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.function.IntFunction;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /// Describes the data of one node for `lattice recover`, whether it runs or is stopped.
-public final class NodeSurveys {
-    private NodeSurveys() {}
+record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest request) {
+    /// How long a member may take to confirm that it is current.
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(3);
 
-    static NodeSurvey ofRunning(
-            LatticeConfig config,
-            NodeSettings node,
-            ManifestSource manifests,
-            HostedGroups groups) {
-        Manifest manifest = manifests.current();
-        NodeSurvey.Builder survey = withoutData(config, manifest).setRunning(true);
+    NodeSurvey ofRunning(RaftHost host, HostedGroups groups, List<String> rivalNodes)
+            throws InterruptedException {
+        NodeSurvey.Builder survey =
+                withoutData()
+                        .setRunning(true)
+                        .addAllRivalNodes(rivalNodes)
+                        .putAllBackupVariables(config.backup().locationVariables());
         manifest.groups()
                 .forEach((name, members) -> {
                     if (members.hasNode(survey.getNodeId())
-                            && RaftMapping.group(config, name, members).hasStateOn(node)) {
+                            && host.hasCopyOf(RaftMapping.group(config, name, members))) {
                         survey.putCopies(name, GroupCopy.newBuilder().setPending(true).build());
                     }
                 });
-        for (HostedGroup group : groups.all()) {
-            GroupHandle raft = group.raft();
-            GroupCopy.Builder copy =
-                    copy(manifest, group.name(), raft.lastEntry(), raft::keyspace)
-                            .setLogId(group.member().logId())
-                            .setLeads(raft.isReadyLeader());
-            raft.members().forEach(member -> copy.putAddresses(member.nodeId(), member.address()));
-            survey.putCopies(group.name(), copy.build());
-            if (raft.health().isDamaged()) {
+        List<HostedGroup> open = List.copyOf(groups.all());
+        // A request without revisions only looks for the nodes.
+        Map<HostedGroup, Boolean> current =
+                Blocking.askAll(
+                        open, group -> request.getEndsCount() == 0 || catchesUp(group.raft()));
+        for (HostedGroup group : open) {
+            if (group.raft().health().isDamaged()) {
                 survey.removeCopies(group.name())
                         .setDamage("its store of group %s is damaged".formatted(group.name()));
+            } else {
+                survey.putCopies(
+                        group.name(), ofRunning(group, current.getOrDefault(group, false)));
             }
-        }
-        if (manifests instanceof CatalogManifest own) {
-            survey.addAllRivalNodes(own.rivalNodes());
         }
         return survey.build();
     }
 
-    static NodeSurvey ofStopped(
-            LatticeConfig config, Manifest manifest, Path restored, Path scratch)
-            throws IOException {
-        NodeSurvey.Builder survey = withoutData(config, manifest);
-        NodeSettings node = RaftMapping.node(config);
+    private static boolean catchesUp(GroupHandle raft) throws InterruptedException {
+        if (!raft.knowsLeader()) {
+            return false;
+        }
+        CompletableFuture<Boolean> current = new CompletableFuture<>();
+        raft.catchUp(
+                System.nanoTime() + READ_TIMEOUT.toNanos(),
+                () -> current.complete(true),
+                _ -> current.complete(false));
+        return Blocking.await(current, Blocking.deadline(READ_TIMEOUT.plusSeconds(1)));
+    }
+
+    private GroupCopy ofRunning(HostedGroup group, boolean current) {
+        GroupHandle raft = group.raft();
+        try (ReadView view = raft.store().view()) {
+            LogPosition end = raft.lastEntry();
+            GroupCopy.Builder copy =
+                    copy(group.name(), end, view, view.keyspaces())
+                            .setLogId(group.member().logId())
+                            .setLeads(current && raft.isReadyLeader())
+                            .setStalled(!current)
+                            .setUnapplied(Math.max(0, end.index() - view.appliedIndex()));
+            raft.members().forEach(member -> copy.putAddresses(member.nodeId(), member.address()));
+            return copy.build();
+        } catch (StoreUnavailableException installingSnapshot) {
+            return GroupCopy.newBuilder().setPending(true).build();
+        }
+    }
+
+    /// Describes a node that waits for its peers before it starts.
+    NodeSurvey ofWaiting(boolean hasData) {
+        NodeSurvey.Builder survey = withoutData().setRunning(true);
+        if (hasData) {
+            survey.putCopies(
+                    StandaloneManifest.GROUP, GroupCopy.newBuilder().setPending(true).build());
+        }
+        return survey.build();
+    }
+
+    /// Reads the directories of a stopped node.
+    ///
+    /// @param restored the directory into which the node is restored
+    NodeSurvey ofStopped(Path restored, Path scratch) throws IOException {
+        NodeSurvey.Builder survey = withoutData();
         for (Placement placement : Placement.of(config, manifest)) {
+            GroupCopy.Builder copy = GroupCopy.newBuilder();
             try {
                 StoppedMember member =
                         StoppedMember.read(
-                                node,
+                                RaftMapping.node(config),
                                 RaftMapping.group(config, placement),
-                                scratch.resolve("member"));
+                                scratch.resolve("member"),
+                                state ->
+                                        copy.mergeFrom(
+                                                copy(
+                                                                placement.group(),
+                                                                state.end(),
+                                                                state.view(),
+                                                                state.committed())
+                                                        .build()));
                 if (member != null) {
-                    GroupCopy.Builder copy =
-                            member.state() instanceof OfflineState.Replayed(var end, var keyspaces)
-                                    ? copy(manifest, placement.group(), end, keyspaces::get)
-                                    : GroupCopy.newBuilder().setPending(true);
                     survey.putCopies(
                             placement.group(),
-                            copy.setLogId(member.logId())
+                            copy.setPending(member.pending())
+                                    .setLogId(member.logId())
                                     .putAllAddresses(member.addresses())
                                     .build());
                 }
@@ -93,45 +149,69 @@ public final class NodeSurveys {
         return survey.build();
     }
 
-    private static NodeSurvey.Builder withoutData(LatticeConfig config, Manifest manifest) {
+    private NodeSurvey.Builder withoutData() {
         return NodeSurvey.newBuilder()
                 .setNodeId(config.cluster().nodeId())
                 .setRaftAddress(config.cluster().raftAddress().toString())
                 .setDataDir(config.paths().dataDir().toAbsolutePath().toString())
                 .setWalDir(config.paths().walDir().toAbsolutePath().toString())
-                .putAllGroups(Maps.transformValues(manifest.groups(), NodeSurveys::layout));
+                .putAllGroups(Maps.transformEntries(manifest.groups(), this::layout));
     }
 
-    private static GroupLayout layout(Manifest.Group group) {
+    /// Returns the members that a forced recovery on this node would expect.
+    private GroupLayout layout(String name, Manifest.Group known) {
+        Manifest.Group group =
+                Placement.isAgreed(config, name) && config.cluster().join().isEmpty()
+                        ? AgreedManifest.readdressed(config, known)
+                        : known;
         GroupLayout.Builder layout = GroupLayout.newBuilder();
         group.members().forEach(node -> layout.putAddresses(node.nodeId(), node.raftAddress()));
         group.voters().forEach(node -> layout.addVoters(node.nodeId()));
         return layout.build();
     }
 
-    /// Describes the keyspaces that a manifest places in a group.
-    public static GroupCopy.Builder copy(
-            Manifest manifest, String group, LogPosition end, IntFunction<Keyspace> keyspaces) {
-        GroupCopy.Builder copy = GroupCopy.newBuilder().setTerm(end.term()).setIndex(end.index());
-        manifest.tenants()
-                .forEach((name, tenant) -> {
-                    if (tenant.group().equals(group)) {
-                        copy.putTenants(name, data(keyspaces.apply(tenant.keyspace())));
-                    }
-                });
+    /// Describes the keyspaces that the manifest places in a group.
+    private GroupCopy.Builder copy(
+            String group, LogPosition end, ReadView view, Keyspaces committed) {
+        Map<String, Integer> keyspaces =
+                new HashMap<>(
+                        Maps.transformValues(
+                                Maps.filterValues(
+                                        manifest.tenants(), tenant -> tenant.group().equals(group)),
+                                Manifest.Tenant::keyspace));
         if (group.equals(StandaloneManifest.GROUP)) {
-            copy.putTenants(
-                    StandaloneManifest.CATALOG,
-                    data(keyspaces.apply(StandaloneManifest.CATALOG_KEYSPACE)));
+            keyspaces.put(StandaloneManifest.CATALOG, StandaloneManifest.CATALOG_KEYSPACE);
         }
+        GroupCopy.Builder copy = GroupCopy.newBuilder().setTerm(end.term()).setIndex(end.index());
+        keyspaces.forEach((name, id) -> {
+            Keyspace state = view.keyspaces().get(id);
+            long committedRevision = committed.get(id).revision();
+            Set<Long> ends = new LinkedHashSet<>(List.of(state.revision(), committedRevision));
+            ends.addAll(
+                    request.getEndsOrDefault(name, SurveyRequest.Revisions.getDefaultInstance())
+                            .getRevisionsList());
+            copy.putTenants(
+                    name,
+                    data(state)
+                            .setUncommittedRevisions(
+                                    Math.max(0, state.revision() - committedRevision))
+                            .putAllFingerprints(Fingerprints.read(view, id, ends, keyspaces.size()))
+                            .build());
+        });
         return copy;
     }
 
-    private static TenantData data(Keyspace state) {
-        return TenantData.newBuilder()
-                .setRevision(state.revision())
-                .setBackup(state.backup())
-                .setResidence(state.residence().toBuilder().clearAdoption())
-                .build();
+    private static TenantData.Builder data(Keyspace state) {
+        TenantData.Builder data =
+                TenantData.newBuilder()
+                        .setRevision(state.revision())
+                        .setWrittenSecond(state.markedSecond())
+                        .setUsersHash(
+                                state.auth() == AuthState.EMPTY
+                                        ? 0
+                                        : Fingerprints.hash(UserRecords.record(state.auth())))
+                        .setBackup(state.backup())
+                        .setResidence(state.residence().toBuilder().clearAdoption());
+        return state.hasUnsavedUsers() ? data : data.setUsersSequence(state.backup().getSequence());
     }
 }

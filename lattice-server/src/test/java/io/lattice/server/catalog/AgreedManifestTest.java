@@ -129,7 +129,9 @@ class AgreedManifestTest {
         open().poll(at(100, first), List.of());
 
         AgreedManifest.beginLog(
-                data.resolve("data"), open().current().groups().get(StandaloneManifest.GROUP));
+                data.resolve("data"),
+                open().current().groups().get(StandaloneManifest.GROUP),
+                false);
         AgreedManifest after = open();
         after.poll(at(7, first, second), List.of());
 

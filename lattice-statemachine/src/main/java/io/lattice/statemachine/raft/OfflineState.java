@@ -5,6 +5,7 @@ import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspaces;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
@@ -59,20 +60,37 @@ public final class OfflineState {
         return end;
     }
 
-    /// Applies a whole log to a state that is a temporary copy, and returns the resulting keyspaces.
+    /// Applies a whole log to a state that is a temporary copy, and passes the result to a reader.
     ///
+    /// @param knownIndex an entry that is known to be committed, or -1
     /// @throws io.lattice.statemachine.storage.DamagedFileException if a file of the state is damaged
-    public static Replayed replay(Path directory, LogReader log) throws IOException {
-        try (StateStore store =
-                openNewest(new CheckpointStorage(directory), StoreOptions.defaults())) {
+    public static void replay(
+            Path directory, LogReader log, long knownIndex, Consumer<Replayed> reader)
+            throws IOException {
+        CheckpointStorage storage = new CheckpointStorage(directory);
+        try (StateStore store = openNewest(storage, StoreOptions.defaults());
+                CommitMark mark = CommitMark.open(storage.commitMark(), Long.MAX_VALUE)) {
             store.verify(_ -> {});
-            log.read(entry -> apply(store, entry));
-            return new Replayed(store.applied(), store.keyspaces());
+            long committedIndex = Math.max(knownIndex, mark == null ? -1 : mark.found());
+            Keyspaces[] committed = {store.keyspaces()};
+            log.read(entry -> {
+                apply(store, entry);
+                // Without a record of what is committed, every entry may be.
+                if (entry.getIndex() <= committedIndex || committedIndex < 0) {
+                    committed[0] = store.keyspaces();
+                }
+            });
+            try (ReadView view = store.view()) {
+                reader.accept(new Replayed(store.applied(), view, committed[0]));
+            }
         }
     }
 
     /// The state at the end of a log.
-    public record Replayed(LogPosition end, Keyspaces keyspaces) {}
+    ///
+    /// @param view valid until the reader returns
+    /// @param committed the keyspaces after the last entry that is known to be committed
+    public record Replayed(LogPosition end, ReadView view, Keyspaces committed) {}
 
     /// Copies a folder, if it exists. The copy has symbolic links to RocksDB's tables, which never change.
     /// It omits the evidence of a repair, which may be unreadable.
