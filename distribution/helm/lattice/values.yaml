@@ -103,6 +103,13 @@ restore:
   # Further options of `lattice backup restore`, such as --single-group.
   extraArgs: []
 
+# Recovers from a lost majority with the volume of one pod. `lattice recover` prints the steps (docs/kubernetes.md).
+recover:
+  # The pod and the id of its cluster, such as kv-2/5f0c83a1d94e37b2. It acts once, because the result has another id.
+  from: ""
+  # As in restore.
+  bumpRevision: 1000000000
+
 # An existing service account for the members, whose identity may use the backup's bucket.
 serviceAccountName: ""
 # Creates such an account instead.

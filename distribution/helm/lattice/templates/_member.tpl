@@ -1,4 +1,4 @@
-{{/* What a member's container and the one that restores its volume have in common. */}}
+{{/* What a member's container and those that restore or recover its volume have in common. */}}
 {{- define "lattice.member" -}}
 {{ include "lattice.container" . }}
 {{- $extra := include "lattice.expand" (list . .Values.extraEnvVars) | fromYamlArray }}
@@ -53,10 +53,34 @@ volumeMounts:
 - {name: LATTICE_UPGRADE_HELD_LEVEL, value: {{ quote .Values.heldLevel }}}
 {{- end }}
 - {name: TMPDIR, value: /var/tmp}
+{{- /* `lattice recover` prints its steps for this release. */}}
+- {name: CHART_RELEASE, value: {{ quote .Release.Name }}}
+- {name: CHART_NAMESPACE, value: {{ quote .Release.Namespace }}}
+{{- if not .Chart.IsRoot }}
+- {name: CHART_SCOPE, value: {{ print .Chart.Name "." | quote }}}
+{{- end }}
 - name: ETCDCTL_ENDPOINTS
   value: {{ include "lattice.scheme" . }}://$(LATTICE_CLUSTER_NODE_ID).{{ include "lattice.domain" . }}:2379
 {{- include "lattice.certificateVariables" . }}
 {{- include "lattice.login" (list . false) }}
+{{- end -}}
+
+{{/* The arguments of the container that recovers from one pod's volume. */}}
+{{- define "lattice.recover" -}}
+{{- $recover := .Values.recover -}}
+{{- $name := include "lattice.name" . -}}
+{{- if not (regexMatch (printf "^%s-[0-%d]/[0-9a-f]{16}$" $name (sub (include "lattice.members" .) 1)) $recover.from) -}}
+{{- fail (printf "invalid value %q for recover.from: expected a member's pod, a slash and the id of its cluster. `kubectl exec %s-0 -- lattice recover --config /etc/lattice/lattice.toml` prints it" $recover.from $name) -}}
+{{- else if include "lattice.hasControlPlane" . -}}
+{{- fail "recover.from cannot be used with a control plane" -}}
+{{- end -}}
+- force
+- --from={{ $recover.from }}
+- --config=/etc/lattice/lattice.toml
+{{- with dig "bumpRevision" 1000000000 $recover | int64 }}
+- --bump-revision={{ . }}
+- --mark-compacted
+{{- end }}
 {{- end -}}
 
 {{/* The arguments of the container that restores. */}}

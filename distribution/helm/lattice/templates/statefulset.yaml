@@ -43,10 +43,15 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "lattice.selector" . | nindent 20 }}
       {{- end }}
-      {{- if or .Values.initContainers (.Values.restore).enabled }}
+      {{- if or .Values.initContainers (.Values.recover).from (.Values.restore).enabled }}
       initContainers:
         {{- with .Values.initContainers }}
         {{- include "lattice.expand" (list $ .) | nindent 8 }}
+        {{- end }}
+        {{- if (.Values.recover).from }}
+        - name: recover
+          {{- include "lattice.member" . | nindent 10 }}
+          args: {{- include "lattice.recover" . | nindent 12 }}
         {{- end }}
         {{- if (.Values.restore).enabled }}
         - name: restore
