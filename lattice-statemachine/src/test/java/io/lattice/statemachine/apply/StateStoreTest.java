@@ -403,12 +403,12 @@ final class StateStoreTest {
     @Test
     void theDataOfAnUpgradedClusterIsRefused() {
         Path directory = root.resolve("s");
-        damage(directory, KeyCodec.featureLevel(), new byte[] {0, 0, 0, 9});
+        damage(directory, KeyCodec.featureLevel(), new byte[] {0, 0, 0, 99});
 
         assertThatThrownBy(() -> StateStore.open(directory, OPTIONS))
                 .isInstanceOf(StorageException.class)
                 .hasMessage(
-                        "the cluster was upgraded: it uses feature level 9, this version of Lattice"
+                        "the cluster was upgraded: it uses feature level 99, this version of Lattice"
                                 + " knows up to %d; start a newer version",
                         FeatureLevel.own());
     }
