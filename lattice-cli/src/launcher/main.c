@@ -37,12 +37,37 @@ static void hand_over_to_etcd(const char *home, char **argv) {
     }
 }
 
-// Prints what `etcd --version` printed when the release was built, and exits. Scripts ask for it
-// often, and it needs no Java runtime. Returns if the installation has no such record.
-static void print_recorded_version(const char *home) {
-    const char *version = read_file(format("%s/lib/etcd-version", home));
-    if (version != NULL) {
-        exit(fputs(version, stdout) == EOF || fflush(stdout) == EOF ? EXIT_FAILURE : EXIT_SUCCESS);
+// Prints a text that was recorded when the release was built, and exits. It needs no Java runtime.
+// Returns if the installation has no such record.
+static void print_record(const char *home, const char *name) {
+    const char *text = read_file(format("%s/lib/%s", home, name));
+    if (text == NULL) {
+        return;
+    }
+    if (fputs(text, stdout) == EOF || fflush(stdout) == EOF) {
+        fail("the output could not be written: %s", strerror(errno));
+    }
+    exit(EXIT_SUCCESS);
+}
+
+// Prints the record that a command line with this one argument asks for, if there is one.
+static void print_any_record(const char *home, bool is_etcd, const char *argument) {
+    static const char *const ETCD_VERSION[] = {"--version", "-version"};
+    static const char *const VERSION[] = {"version", "--version", "-V"};
+    static const char *const HELP[] = {"help", "--help", "-h"};
+    if (is_etcd) {
+        if (matches_any(argument, ETCD_VERSION, COUNT(ETCD_VERSION))) {
+            print_record(home, "etcd-version");
+        }
+    } else if (getenv("LATTICE_JAVA_OPTS") != NULL) {
+        // Whoever sets options may want to see whether Java accepts them.
+        return;
+    } else if (matches_any(argument, VERSION, COUNT(VERSION))) {
+        print_record(home, "lattice-version");
+    } else if (matches_any(argument, HELP, COUNT(HELP))) {
+        print_record(home, "lattice-help");
+    } else if (equals(argument, "completion")) {
+        print_record(home, "lattice-completion");
     }
 }
 
@@ -59,8 +84,8 @@ int main(int argc, char **argv) {
     if (is_etcd && (equals(command, "grpc-proxy") || equals(command, "gateway"))) {
         hand_over_to_etcd(home, argv);
     }
-    if (is_etcd && argc == 2 && (equals(command, "--version") || equals(command, "-version"))) {
-        print_recorded_version(home);
+    if (argc == 2) {
+        print_any_record(home, is_etcd, command);
     }
 
     struct words arguments = {0};

@@ -17,10 +17,11 @@ static const char *const COLLECTORS[] = {
 static const char *const G1_TUNING[] = {"-XX:GCTimeRatio=*"};
 static const char *const CACHE_OPTIONS[] = {"-XX:AOT*"};
 
-// These commands mostly wait for a cluster. The optimizing compiler would take 40 % of their CPU time.
-// They have their own class cache, because the JVM loads every class of a cache when it starts.
-static const char *const LIGHT_COMMANDS[] = {
-    "status", "du", "top", "history", "console", "tenant", "node", "group", "balance", "enable-auth",
+// These commands may work through much data. The others end soon or mostly wait for a cluster, so the
+// optimizing compiler would take 40 % of their CPU time. They have their own class cache, because the
+// JVM loads every class of a cache when it starts. An argument file may name any command.
+static const char *const HEAVY_COMMANDS[] = {
+    "backup", "undo", "migrate", "snapshot", "recover", "force", "check-takeover", "@*",
 };
 
 // The command `java` handles these options itself, and the JVM would refuse them.
@@ -151,8 +152,7 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     append_translated(&options, configured, !has_any(given, COLLECTORS, COUNT(COLLECTORS)));
 
     // The cache belongs to the runtime that it was made with.
-    bool light = arguments.count > 0 &&
-                 matches_any(arguments.items[0], LIGHT_COMMANDS, COUNT(LIGHT_COMMANDS));
+    bool light = !starts_node && !has_any(arguments, HEAVY_COMMANDS, COUNT(HEAVY_COMMANDS));
     const char *cache = format("%s/lib/%s.aot", home, light ? "commands" : "lattice");
     if (exists(cache) && equals(java_home, format("%s/runtime", home)) &&
         !has_any(given, CACHE_OPTIONS, COUNT(CACHE_OPTIONS))) {
@@ -167,6 +167,9 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     }
     if (starts_node) {
         append_budget(&options, arguments, given);
+    } else {
+        // At its exit, the JVM would wait 300 ms for threads that only listen to sockets.
+        append(&options, "-XX:UserThreadWaitAttemptsAtExit=0");
     }
     if (light) {
         append(&options, "-XX:TieredStopAtLevel=1");

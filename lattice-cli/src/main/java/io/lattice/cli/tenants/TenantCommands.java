@@ -4,7 +4,6 @@ import io.lattice.cli.terminal.ParentCommand;
 import io.lattice.cli.terminal.Subcommand;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /// Lists the commands of this package.
@@ -14,66 +13,46 @@ public final class TenantCommands {
     /// Returns the subcommands of `lattice`.
     public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
-                new Subcommand("tenant", () -> tenant(environment)),
-                new Subcommand("adopt", () -> adopt(environment)),
-                new Subcommand("cluster", () -> cluster(environment)),
-                new Subcommand("node", () -> node(environment)),
-                new Subcommand("group", () -> group(environment)),
-                new Subcommand("catalog", () -> catalog(environment)),
-                Subcommand.of("balance", () -> new BalanceCommand(environment)));
-    }
-
-    private static CommandLine tenant(Map<String, String> environment) {
-        return new CommandLine(new TenantParent())
-                .addSubcommand(new TenantCreateCommand(environment))
-                .addSubcommand(new TenantListCommand(environment))
-                .addSubcommand(new TenantShowCommand(environment))
-                .addSubcommand(new TenantSetCommand(environment))
-                .addSubcommand(new TenantSuspendCommand(environment))
-                .addSubcommand(new TenantResumeCommand(environment))
-                .addSubcommand(new TenantMoveCommand(environment))
-                .addSubcommand(new TenantCompactCommand(environment))
-                .addSubcommand(new TenantDefragmentCommand(environment))
-                .addSubcommand(new TenantDisarmCommand(environment))
-                .addSubcommand(new TenantSnapshotCommand(environment))
-                .addSubcommand(new TenantEraseCommand(environment))
-                .addSubcommand(new TenantPromoteCommand(environment));
-    }
-
-    private static CommandLine adopt(Map<String, String> environment) {
-        return new CommandLine(new AdoptParent())
-                .addSubcommand(new AdoptStartCommand(environment))
-                .addSubcommand(new AdoptStatusCommand(environment))
-                .addSubcommand(new AdoptSwitchCommand(environment))
-                .addSubcommand(new AdoptFinishCommand(environment))
-                .addSubcommand(new AdoptCancelCommand(environment));
-    }
-
-    private static CommandLine cluster(Map<String, String> environment) {
-        return new CommandLine(new ClusterParent())
-                .addSubcommand(new ClusterCloseCommand(environment))
-                .addSubcommand(new ClusterOpenCommand(environment))
-                .addSubcommand(new ClusterAccessCommand(environment));
-    }
-
-    private static CommandLine node(Map<String, String> environment) {
-        return new CommandLine(new NodeParent())
-                .addSubcommand(new NodeAddCommand(environment))
-                .addSubcommand(new NodeListCommand(environment))
-                .addSubcommand(new NodeRemoveCommand(environment));
-    }
-
-    private static CommandLine group(Map<String, String> environment) {
-        return new CommandLine(new GroupParent())
-                .addSubcommand(new GroupCreateCommand(environment))
-                .addSubcommand(new GroupListCommand(environment))
-                .addSubcommand(new GroupSetCommand(environment))
-                .addSubcommand(new GroupRemoveCommand(environment));
-    }
-
-    private static CommandLine catalog(Map<String, String> environment) {
-        return new CommandLine(new CatalogParent())
-                .addSubcommand(new CatalogRebuildCommand(environment));
+                Subcommand.of(
+                        new TenantParent(),
+                        new TenantCreateCommand(environment),
+                        new TenantListCommand(environment),
+                        new TenantShowCommand(environment),
+                        new TenantSetCommand(environment),
+                        new TenantSuspendCommand(environment),
+                        new TenantResumeCommand(environment),
+                        new TenantMoveCommand(environment),
+                        new TenantCompactCommand(environment),
+                        new TenantDefragmentCommand(environment),
+                        new TenantDisarmCommand(environment),
+                        new TenantSnapshotCommand(environment),
+                        new TenantEraseCommand(environment),
+                        new TenantPromoteCommand(environment)),
+                Subcommand.of(
+                        new AdoptParent(),
+                        new AdoptStartCommand(environment),
+                        new AdoptStatusCommand(environment),
+                        new AdoptSwitchCommand(environment),
+                        new AdoptFinishCommand(environment),
+                        new AdoptCancelCommand(environment)),
+                Subcommand.of(
+                        new ClusterParent(),
+                        new ClusterCloseCommand(environment),
+                        new ClusterOpenCommand(environment),
+                        new ClusterAccessCommand(environment)),
+                Subcommand.of(
+                        new NodeParent(),
+                        new NodeAddCommand(environment),
+                        new NodeListCommand(environment),
+                        new NodeRemoveCommand(environment)),
+                Subcommand.of(
+                        new GroupParent(),
+                        new GroupCreateCommand(environment),
+                        new GroupListCommand(environment),
+                        new GroupSetCommand(environment),
+                        new GroupRemoveCommand(environment)),
+                Subcommand.of(new CatalogParent(), new CatalogRebuildCommand(environment)),
+                Subcommand.of(new BalanceCommand(environment)));
     }
 
     @Command(

@@ -2,10 +2,10 @@ package io.lattice.server.cli;
 
 import io.lattice.cli.terminal.ClusterConnection;
 import io.lattice.cli.terminal.OutputFormat;
+import io.lattice.cli.terminal.Subcommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -24,26 +24,20 @@ final class ArgumentOrder {
                         .addOption(OptionSpec.builder("--tenant").arity("1").build());
     }
 
-    /// Returns the first argument after the shared options, or an empty string.
-    static String firstWord(List<String> arguments) {
-        int at = skipOptions(arguments, 0);
-        return at < arguments.size() ? arguments.get(at) : "";
-    }
-
     /// Returns the arguments with the names of the command and its parents first. `help A B` becomes `A B --help`.
-    static List<String> commandFirst(CommandLine lattice, List<String> arguments) {
+    static List<String> commandFirst(Subcommand lattice, List<String> arguments) {
         if (arguments.size() > 2 && arguments.getFirst().equals("help")) {
             return Stream.concat(arguments.stream().skip(1), Stream.of("--help")).toList();
         }
         List<String> ordered = new ArrayList<>(arguments);
-        CommandLine command = lattice;
-        for (int depth = 0; command != null && !command.getSubcommands().isEmpty(); depth++) {
+        Subcommand command = lattice;
+        for (int depth = 0; command != null && !command.children().isEmpty(); depth++) {
             int at = skipOptions(ordered, depth);
             if (at >= ordered.size()) {
                 break;
             }
             ordered.add(depth, ordered.remove(at));
-            command = command.getSubcommands().get(ordered.get(depth));
+            command = command.child(ordered.get(depth)).orElse(null);
         }
         return ordered;
     }

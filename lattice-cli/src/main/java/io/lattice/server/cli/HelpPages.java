@@ -2,14 +2,19 @@ package io.lattice.server.cli;
 
 import com.google.common.base.Splitter;
 import com.google.common.io.Resources;
+import io.lattice.cli.terminal.Subcommand;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.server.config.NameDistance;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
@@ -114,11 +119,7 @@ final class HelpPages {
         if (mistake instanceof UnmatchedArgumentException unmatched) {
             text = unknown(unmatched);
         }
-        command.getErr()
-                .printf(
-                        "lattice: %s. See `%s --help`.%n",
-                        VisibleText.line(text.replaceFirst("\\.$", "")),
-                        command.getCommandSpec().qualifiedName());
+        printMistake(command.getErr(), command.getCommandSpec().qualifiedName(), text);
         if (!command.getSubcommands().isEmpty()
                 && !(mistake instanceof UnmatchedArgumentException)) {
             command.usage(command.getErr());
@@ -126,25 +127,63 @@ final class HelpPages {
         return Main.MISUSED;
     }
 
-    /// Names only the first argument, without its value. The others may include a password.
+    /// Prints a mistyped name of a command as [#explain] does, without building any parser.
+    ///
+    /// @return whether the arguments have such a mistake
+    static boolean explainUnknownCommand(
+            PrintWriter err, Subcommand lattice, List<String> arguments) {
+        Subcommand command = lattice;
+        StringBuilder path = new StringBuilder(lattice.name());
+        for (String word : arguments) {
+            if (command.children().isEmpty() || word.startsWith("-") || word.startsWith("@")) {
+                break;
+            }
+            Optional<Subcommand> child = command.child(word);
+            if (child.isEmpty()) {
+                List<String> names = command.children().stream().map(Subcommand::name).toList();
+                printMistake(err, path.toString(), unknownCommand(withoutValue(word), names));
+                return true;
+            }
+            command = child.get();
+            path.append(' ').append(word);
+        }
+        return false;
+    }
+
+    private static void printMistake(PrintWriter err, String command, String text) {
+        String sentence = text.endsWith(".") || text.endsWith("?") ? text : text + ".";
+        err.printf("lattice: %s See `%s --help`.%n", VisibleText.line(sentence), command);
+    }
+
+    /// Names only the first argument. The others may include a password.
     private static String unknown(UnmatchedArgumentException mistake) {
-        String word =
-                mistake.getUnmatched().stream().findFirst().orElse("").replaceFirst("(?s)=.*", "");
+        String word = withoutValue(mistake.getUnmatched().stream().findFirst().orElse(""));
         CommandLine command = mistake.getCommandLine();
         if (word.startsWith("-")) {
-            return "found the unknown option "
-                    + word
-                    + command.getCommandSpec().optionsMap().keySet().stream()
-                            .filter(name ->
-                                    word.length() > 2 * TYPOS_MAX
-                                            && NameDistance.between(name, word) <= TYPOS_MAX)
-                            .findFirst()
-                            .map("; perhaps you mean "::concat)
-                            .orElse("");
+            return "unknown option \"%s\"".formatted(word)
+                    + suggestion(word, command.getCommandSpec().optionsMap().keySet());
         }
         return command.getSubcommands().isEmpty()
-                ? "found the surplus argument \"%s\"".formatted(word)
-                : "found the unknown command \"%s\"; allowed %s"
-                        .formatted(word, String.join(", ", command.getSubcommands().keySet()));
+                ? "unexpected argument \"%s\"".formatted(word)
+                : unknownCommand(word, command.getSubcommands().keySet());
+    }
+
+    private static String unknownCommand(String word, Collection<String> names) {
+        return "unknown command \"%s\"".formatted(word) + suggestion(word, names);
+    }
+
+    private static String withoutValue(String argument) {
+        return argument.replaceFirst("(?s)=.*", "");
+    }
+
+    /// Returns a sentence that suggests the nearest name, or nothing.
+    private static String suggestion(String word, Collection<String> names) {
+        // A short word is near to unrelated names.
+        int typosMax = Math.min(TYPOS_MAX, (word.length() - 1) / 2);
+        return names.stream()
+                .min(Comparator.comparingInt(name -> NameDistance.between(name, word)))
+                .filter(name -> NameDistance.between(name, word) <= typosMax)
+                .map(". Did you mean \"%s\"?"::formatted)
+                .orElse("");
     }
 }

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -40,6 +39,24 @@ final class LatticeCommand extends ParentCommand {
     private static final Set<String> WITHOUT_RESULT =
             Set.of("start", "console", "completion", "help");
 
+    /// These describe the other commands, and so need all parsers.
+    private static final Set<String> DESCRIBING = Set.of("completion", "help");
+
+    /// These set up the log themselves, or write none.
+    private static final Set<String> LOCAL =
+            Set.of(
+                    "start",
+                    "init",
+                    "config",
+                    "cp",
+                    "snapshot",
+                    "check-takeover",
+                    "migrate",
+                    "resize",
+                    "version",
+                    "completion",
+                    "help");
+
     /// Runs a command, and returns the exit code.
     static int execute(
             PrintWriter out,
@@ -47,34 +64,52 @@ final class LatticeCommand extends ParentCommand {
             Map<String, String> environment,
             NodeRunner runner,
             String... arguments) {
-        CommandLine lattice = commandLine(out, err, environment, runner, arguments);
-        return lattice.execute(
-                ArgumentOrder.commandFirst(lattice, List.of(arguments)).toArray(String[]::new));
+        Subcommand commands = commands(environment, runner);
+        List<String> ordered = ArgumentOrder.commandFirst(commands, List.of(arguments));
+        if (HelpPages.explainUnknownCommand(err, commands, ordered)) {
+            return Main.MISUSED;
+        }
+        return commandLine(out, err, commands, ordered).execute(ordered.toArray(String[]::new));
     }
 
-    /// Builds the picocli parser for the arguments. If they begin with a client of the cluster, the
-    /// parser has only that subcommand.
-    static CommandLine commandLine(
-            PrintWriter out,
-            PrintWriter err,
-            Map<String, String> environment,
-            NodeRunner runner,
-            String... arguments) {
-        List<Subcommand> clients = new ArrayList<>(InspectCommands.all(environment));
-        clients.add(Subcommand.of("console", () -> new ConsoleCommand(environment)));
-        clients.add(Subcommand.of("enable-auth", () -> new EnableAuthCommand(environment)));
-        clients.addAll(TenantCommands.all(environment));
-        clients.addAll(BackupCommands.all(environment));
-        clients.add(Subcommand.of("recover", () -> new RecoverCommand(environment)));
-        clients.add(Subcommand.of("force", () -> new ForceCommand(environment)));
+    /// Returns `lattice` with all its commands.
+    static Subcommand commands(Map<String, String> environment, NodeRunner runner) {
+        List<Subcommand> all = new ArrayList<>();
+        all.add(Subcommand.of(new StartCommand(environment, runner)));
+        all.add(Subcommand.of(new InitCommand()));
+        all.add(Subcommand.of(new ConfigCommand(), new ConfigCheckCommand(environment)));
+        all.add(
+                Subcommand.of(
+                        new CpCommand(),
+                        new CpValidateCommand(),
+                        new CpShowCommand(environment),
+                        new CpApplyCommand(environment)));
+        all.add(
+                Subcommand.of(
+                        new SnapshotCommand(),
+                        new SnapshotStatusCommand(),
+                        new SnapshotRestoreCommand()));
+        all.addAll(InspectCommands.all(environment));
+        all.add(Subcommand.of(new ConsoleCommand(environment)));
+        all.add(Subcommand.of(new EnableAuthCommand(environment)));
+        all.addAll(TenantCommands.all(environment));
+        all.addAll(BackupCommands.all(environment));
+        all.add(Subcommand.of(new RecoverCommand(environment)));
+        all.add(Subcommand.of(new ForceCommand(environment)));
+        all.add(Subcommand.of(new CheckTakeoverCommand(environment)));
+        all.add(Subcommand.of(new MigrateCommand()));
+        all.add(Subcommand.of(new ResizeCommand(environment)));
+        all.add(Subcommand.of(new VersionCommand()));
+        all.add(Subcommand.of(new CompletionCommand()));
+        all.add(Subcommand.of(new CommandLine.HelpCommand()));
+        return new Subcommand(new LatticeCommand(), all);
+    }
 
-        Optional<Subcommand> client = named(clients, ArgumentOrder.firstWord(List.of(arguments)));
-        CommandLine lattice = new CommandLine(new LatticeCommand());
-        if (client.isPresent()) {
-            lattice.addSubcommand(client.get().parser().get());
-        } else {
-            addAll(lattice, clients, environment, runner);
-        }
+    /// Builds the picocli parser for the arguments, with only the commands that they need.
+    static CommandLine commandLine(
+            PrintWriter out, PrintWriter err, Subcommand commands, List<String> arguments) {
+        boolean describes = !arguments.isEmpty() && DESCRIBING.contains(arguments.getFirst());
+        CommandLine lattice = commands.parser(describes ? List.of() : arguments);
         addOutputFormats(lattice);
         HelpPages.install(lattice);
         return lattice.registerConverter(Path.class, LatticeCommand::path)
@@ -85,8 +120,7 @@ final class LatticeCommand extends ParentCommand {
                 .setExecutionStrategy(parsed -> {
                     // The command's name may have come from an argument file.
                     if (parsed.hasSubcommand()
-                            && named(clients, parsed.subcommand().commandSpec().name())
-                                    .isPresent()) {
+                            && !LOCAL.contains(parsed.subcommand().commandSpec().name())) {
                         Logging.errorsOnly();
                     }
                     Integer helped = CommandLine.executeHelpRequest(parsed);
@@ -110,38 +144,6 @@ final class LatticeCommand extends ParentCommand {
     static boolean hasResult(CommandLine command) {
         return command.getParent().getParent() != null
                 || !WITHOUT_RESULT.contains(command.getCommandName());
-    }
-
-    private static Optional<Subcommand> named(List<Subcommand> commands, String name) {
-        return commands.stream().filter(command -> command.name().equals(name)).findFirst();
-    }
-
-    private static void addAll(
-            CommandLine lattice,
-            List<Subcommand> clients,
-            Map<String, String> environment,
-            NodeRunner runner) {
-        lattice.addSubcommand(new StartCommand(environment, runner))
-                .addSubcommand(new InitCommand())
-                .addSubcommand(
-                        new CommandLine(new ConfigCommand())
-                                .addSubcommand(new ConfigCheckCommand(environment)))
-                .addSubcommand(
-                        new CommandLine(new CpCommand())
-                                .addSubcommand(new CpValidateCommand())
-                                .addSubcommand(new CpShowCommand(environment))
-                                .addSubcommand(new CpApplyCommand(environment)))
-                .addSubcommand(
-                        new CommandLine(new SnapshotCommand())
-                                .addSubcommand(new SnapshotStatusCommand())
-                                .addSubcommand(new SnapshotRestoreCommand()));
-        clients.forEach(client -> lattice.addSubcommand(client.parser().get()));
-        lattice.addSubcommand(new CheckTakeoverCommand(environment))
-                .addSubcommand(new MigrateCommand())
-                .addSubcommand(new ResizeCommand(environment))
-                .addSubcommand(new VersionCommand())
-                .addSubcommand(new CompletionCommand())
-                .addSubcommand(new CommandLine.HelpCommand());
     }
 
     /// Converts an argument to a path. Rejects a blank argument, typically from an empty shell

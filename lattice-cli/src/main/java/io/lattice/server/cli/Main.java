@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.client.TlsWarmUp;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.raft.connections.EventLoops;
 import io.lattice.server.backup.objects.FileFailures;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -32,14 +34,21 @@ public final class Main {
     /// recorded from one process that runs as `etcd`, and this adds what `lattice start` needs.
     private static final String REHEARSED_CONFIG = "lattice.rehearsedConfig";
 
+    /// The property that names a file of command lines to run first, for the class cache of the commands.
+    private static final String REHEARSED_COMMANDS = "lattice.rehearsedCommands";
+
     private Main() {}
 
     /// Runs a command and ends the process with its exit code.
     public static void main(String[] arguments) {
+        if (!runsNode(arguments)) {
+            TlsWarmUp.begin();
+        }
         Logging.useLogback();
         EventLoops.fitToProcessors();
         OutputStream out = StandardStreams.following(() -> System.out);
         OutputStream err = StandardStreams.following(() -> System.err);
+        rehearseCommands(out, err);
         int status = runIn(HostProcess.REAL, out, err, System.getenv(), arguments);
         if (hasLostOutput(arguments)) {
             System.err.println(
@@ -63,11 +72,13 @@ public final class Main {
         return status;
     }
 
+    private static boolean runsNode(String... arguments) {
+        return arguments.length > 0 && List.of("start", EtcdCommand.NAME).contains(arguments[0]);
+    }
+
     /// A node's output is its log. A pipe fails only if its reader, such as `head`, has seen enough.
     private static boolean hasLostOutput(String... arguments) {
-        if (!System.out.checkError()
-                || (arguments.length > 0
-                        && List.of("start", EtcdCommand.NAME).contains(arguments[0]))) {
+        if (!System.out.checkError() || runsNode(arguments)) {
             return false;
         }
         try {
@@ -98,7 +109,7 @@ public final class Main {
         if (arguments.length > 0 && arguments[0].equals(EtcdCommand.NAME)) {
             List<String> options = List.of(arguments).subList(1, arguments.length);
             try {
-                rehearse();
+                rehearseConfig();
                 return EtcdCommand.run(options, out, err, environment, runner);
             } catch (Exception e) {
                 return failed(err, e);
@@ -115,7 +126,21 @@ public final class Main {
         }
     }
 
-    private static void rehearse() throws ConfigException {
+    private static void rehearseCommands(OutputStream out, OutputStream err) {
+        String file = System.getProperty(REHEARSED_COMMANDS);
+        if (file == null) {
+            return;
+        }
+        try {
+            for (String line : Files.readAllLines(Path.of(file))) {
+                runIn(HostProcess.REAL, out, err, System.getenv(), line.split(" ", -1));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void rehearseConfig() throws ConfigException {
         String file = System.getProperty(REHEARSED_CONFIG);
         if (file != null) {
             ConfigLoader.load(Path.of(file), Map.of(), Map.of());

@@ -86,7 +86,7 @@ final class ModelMachine implements AutoCloseable {
                         "ETCDCTL_ENDPOINTS",
                         "127.0.0.1:" + port.getPort());
         Iterables.concat(BackupCommands.all(environment), TenantCommands.all(environment))
-                .forEach(command -> commands.addSubcommand(command.parser().get()));
+                .forEach(command -> commands.addSubcommand(command.parser(List.of())));
     }
 
     SimulatedNode start(String life, ManualClock clock) throws IOException {

@@ -24,8 +24,9 @@ class AdvisedCommandsTest {
             LatticeCommand.commandLine(
                     new PrintWriter(Writer.nullWriter()),
                     new PrintWriter(Writer.nullWriter()),
-                    Map.of(),
-                    new NodeRunner(new NodeStarter(), new FakeProcess()));
+                    LatticeCommand.commands(
+                            Map.of(), new NodeRunner(new NodeStarter(), new FakeProcess())),
+                    List.of());
 
     @Test
     void everyAdvisedCommandExists() throws IOException {

@@ -3,6 +3,7 @@ package io.lattice.server.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
+import io.lattice.cli.terminal.Subcommand;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,12 +31,13 @@ final class CommandRulesTest {
                     "--insecure-skip-tls-verify",
                     "--tls-server-name");
     private static final NodeRunner RUNNER = new NodeRunner(new NodeStarter(), new FakeProcess());
+    private static final Subcommand COMMANDS = LatticeCommand.commands(Map.of(), RUNNER);
     private static final CommandLine LATTICE =
             LatticeCommand.commandLine(
                     new PrintWriter(Writer.nullWriter()),
                     new PrintWriter(Writer.nullWriter()),
-                    Map.of(),
-                    RUNNER);
+                    COMMANDS,
+                    List.of());
 
     private record Run(int exit, String out, String err) {}
 
@@ -67,7 +70,7 @@ final class CommandRulesTest {
 
     private static CommandSpec parse(String line) {
         return LATTICE.parseArgs(
-                        ArgumentOrder.commandFirst(LATTICE, words(line)).toArray(String[]::new))
+                        ArgumentOrder.commandFirst(COMMANDS, words(line)).toArray(String[]::new))
                 .asCommandLineList()
                 .getLast()
                 .getCommandSpec();
@@ -126,6 +129,29 @@ final class CommandRulesTest {
                 .hasLineCount(1)
                 .contains("--pasword", command.qualifiedName() + " --help")
                 .doesNotContain("hunter2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    statsu                      | unknown command "statsu". Did you mean "status"? See `lattice --help`.
+                    --endpoints a:1 tenant lisst | unknown command "lisst". Did you mean "list"? See `lattice tenant --help`.
+                    zz --help                   | unknown command "zz". See `lattice --help`.
+                    password=hunter2            | unknown command "password". See `lattice --help`.
+                    status --endpoint a:1       | unknown option "--endpoint". Did you mean "--endpoints"? See `lattice status --help`.
+                    status now                  | unexpected argument "now". See `lattice status --help`.
+                    """)
+    void aMistypedWordGetsTheNearestName(String line, String message) {
+        assertThat(run(line)).isEqualTo(new Run(2, "", "lattice: " + message + "\n"));
+    }
+
+    @Test
+    void onlyTheNamedCommandsParserIsBuilt() {
+        assertThat(leaves(COMMANDS.parser(words("tenant list --json"))))
+                .map(CommandSpec::qualifiedName)
+                .containsExactly("lattice tenant list");
     }
 
     @Test

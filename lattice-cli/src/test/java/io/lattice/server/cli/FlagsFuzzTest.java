@@ -6,6 +6,7 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -24,7 +25,11 @@ class FlagsFuzzTest {
                         },
                         new FakeProcess());
         CommandLine program =
-                LatticeCommand.commandLine(NOBODY, NOBODY, Map.of(), runner, arguments)
+                LatticeCommand.commandLine(
+                                NOBODY,
+                                NOBODY,
+                                LatticeCommand.commands(Map.of(), runner),
+                                List.of(arguments))
                         .setExpandAtFiles(false);
         try {
             assertThat(program.parseArgs(arguments).commandSpec().name()).isEqualTo("lattice");

@@ -76,7 +76,14 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"status, true", "tenant, true", "start, false", "backup, false"})
+    @CsvSource({
+        "status, true",
+        "tenant, true",
+        "statsu, true",
+        "start, false",
+        "backup, false",
+        "@arguments, false"
+    })
     void onlyLightCommandsDoWithoutTheOptimizingCompiler(String command, boolean light)
             throws Exception {
         environment.put("LATTICE_JAVA_OPTS", "-XX:+PrintCommandLineFlags");
@@ -203,7 +210,7 @@ class LauncherTest {
     @Test
     void noMachineCodeIsTakenFromTheClassCache() throws Exception {
         Files.createSymbolicLink(home("runtime"), JAVA);
-        write("lib/lattice.aot", "");
+        write("lib/commands.aot", "");
 
         assertThat(flags(""))
                 .contains("-XX:AOTCache=", "-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
@@ -302,6 +309,25 @@ class LauncherTest {
         } finally {
             node.destroyForcibly().waitFor();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "version, version",
+        "-V, version",
+        "--help, help",
+        "help, help",
+        "completion, completion"
+    })
+    void aFixedTextIsPrintedWithoutJavaUnlessJavaGetsOptions(String argument, String record)
+            throws Exception {
+        write("lib/lattice-" + record, "recorded\n");
+
+        assertThat(run(home("bin/lattice"), argument)).isEqualTo(new Ended(0, "recorded\n"));
+        assertThat(run(home("bin/lattice"), argument, "--json").output())
+                .doesNotContain("recorded");
+        environment.put("LATTICE_JAVA_OPTS", "-Xmx64m");
+        assertThat(run(home("bin/lattice"), argument).output()).doesNotContain("recorded");
     }
 
     @Test

@@ -4,7 +4,6 @@ import io.lattice.cli.terminal.ParentCommand;
 import io.lattice.cli.terminal.Subcommand;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /// Lists the commands of this package.
@@ -15,22 +14,19 @@ public final class BackupCommands {
     /// Returns the subcommands of `lattice`.
     public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
-                new Subcommand("backup", () -> backup(environment)),
-                Subcommand.of("undo", () -> new UndoCommand(environment)),
-                new Subcommand("keyring", () -> EncryptionCommands.keyring(environment)),
-                new Subcommand("encryption", () -> EncryptionCommands.encryption(environment)));
-    }
-
-    private static CommandLine backup(Map<String, String> environment) {
-        return new CommandLine(new Backup())
-                .addSubcommand(new BackupStatusCommand(environment))
-                .addSubcommand(new BackupNowCommand(environment))
-                .addSubcommand(new BackupListCommand(environment))
-                .addSubcommand(new BackupVerifyCommand(environment))
-                .addSubcommand(new BackupPruneCommand(environment))
-                .addSubcommand(new BackupRestoreCommand(environment))
-                .addSubcommand(new BackupFollowCommand(environment))
-                .addSubcommand(new BackupManifestCommand(environment));
+                Subcommand.of(
+                        new Backup(),
+                        new BackupStatusCommand(environment),
+                        new BackupNowCommand(environment),
+                        new BackupListCommand(environment),
+                        new BackupVerifyCommand(environment),
+                        new BackupPruneCommand(environment),
+                        new BackupRestoreCommand(environment),
+                        new BackupFollowCommand(environment),
+                        new BackupManifestCommand(environment)),
+                Subcommand.of(new UndoCommand(environment)),
+                EncryptionCommands.keyring(environment),
+                EncryptionCommands.encryption(environment));
     }
 
     @Command(

@@ -1,8 +1,8 @@
 package io.lattice.cli.backup.commands;
 
 import io.lattice.cli.terminal.ParentCommand;
+import io.lattice.cli.terminal.Subcommand;
 import java.util.Map;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /// Lists the commands for keyrings and encrypted backups.
@@ -11,21 +11,22 @@ final class EncryptionCommands {
     private EncryptionCommands() {}
 
     /// Returns `lattice keyring`.
-    static CommandLine keyring(Map<String, String> environment) {
-        return withRotation(
-                new CommandLine(new Keyrings()).addSubcommand(new KeyringAddCommand()),
-                environment);
+    static Subcommand keyring(Map<String, String> environment) {
+        return Subcommand.of(
+                new Keyrings(),
+                new KeyringAddCommand(),
+                new EncryptionStatusCommand(environment),
+                new EncryptionUseCommand(),
+                new EncryptionRetireCommand(environment));
     }
 
     /// Returns `lattice encryption`.
-    static CommandLine encryption(Map<String, String> environment) {
-        return withRotation(new CommandLine(new Encryption()), environment);
-    }
-
-    private static CommandLine withRotation(CommandLine parent, Map<String, String> environment) {
-        return parent.addSubcommand(new EncryptionStatusCommand(environment))
-                .addSubcommand(new EncryptionUseCommand())
-                .addSubcommand(new EncryptionRetireCommand(environment));
+    static Subcommand encryption(Map<String, String> environment) {
+        return Subcommand.of(
+                new Encryption(),
+                new EncryptionStatusCommand(environment),
+                new EncryptionUseCommand(),
+                new EncryptionRetireCommand(environment));
     }
 
     @Command(

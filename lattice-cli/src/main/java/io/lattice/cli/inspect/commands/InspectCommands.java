@@ -11,9 +11,9 @@ public final class InspectCommands {
     /// Returns the subcommands of `lattice`.
     public static List<Subcommand> all(Map<String, String> environment) {
         return List.of(
-                Subcommand.of("status", () -> new StatusCommand(environment)),
-                Subcommand.of("du", () -> new DuCommand(environment)),
-                Subcommand.of("top", () -> new TopCommand(environment)),
-                Subcommand.of("history", () -> new HistoryCommand(environment)));
+                Subcommand.of(new StatusCommand(environment)),
+                Subcommand.of(new DuCommand(environment)),
+                Subcommand.of(new TopCommand(environment)),
+                Subcommand.of(new HistoryCommand(environment)));
     }
 }

@@ -16,6 +16,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,6 +49,7 @@ class EncryptionCommandsTest {
         PrintWriter out = new PrintWriter(text, true);
         int status =
                 EncryptionCommands.encryption(Map.of())
+                        .parser(List.of())
                         .setOut(out)
                         .setErr(out)
                         .execute(Stream.of(arguments).map(String::valueOf).toArray(String[]::new));
