@@ -13,6 +13,7 @@ import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.LocalNode;
 import io.lattice.raft.leader.Watchdog;
+import io.lattice.raft.log.DivergenceMark;
 import io.lattice.raft.log.TermFile;
 import io.lattice.raft.member.GroupLeaver;
 import io.lattice.raft.member.GroupOpener;
@@ -144,7 +145,7 @@ public final class GroupMember {
         proposer.answerBy(answers);
         proposer.measureDistanceBy(() -> appenders.roundTripNanos(view.voters()));
         appenders.onStored(answers::stored);
-        ReadIndex readIndex = new ReadIndex(view, members, applyWait, pauses);
+        ReadIndex readIndex = new ReadIndex(view, members, applyWait, pauses, this::diverged);
         appenders.beforeCommit(readIndex::recordCommitIndex);
         ApplyEvents applyEvents =
                 new ApplyEvents(
@@ -325,6 +326,7 @@ public final class GroupMember {
     /// @return false if this node turned out not to be a member, so that the group has to be opened
     ///     again
     boolean open() throws IOException, InterruptedException {
+        new DivergenceMark(log.folders().log()).requireAbsent(group.name());
         if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && giveUpIfGone()) {
             return false;
         }
@@ -546,6 +548,22 @@ public final class GroupMember {
     /// the existence of its log is recorded on disk.
     boolean isOpen() {
         return answering;
+    }
+
+    /// Ends the process for good, because the leader lacks entries of this member. Does not block.
+    void diverged(String evidence) {
+        DivergenceMark mark = new DivergenceMark(log.folders().log());
+        Thread.ofVirtual()
+                .name("diverged")
+                .start(() -> {
+                    IllegalStateException cause = new IllegalStateException(evidence);
+                    try {
+                        mark.write(evidence);
+                    } catch (IOException e) {
+                        cause.addSuppressed(e);
+                    }
+                    host.fatal().accept(mark.explanation(group.name()), cause);
+                });
     }
 
     /// Returns whether this member may ask for votes.

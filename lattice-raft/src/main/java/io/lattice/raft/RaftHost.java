@@ -323,6 +323,11 @@ public final class RaftHost implements AutoCloseable {
         }
 
         @Override
+        public void diverged(RaftGroupId group, String evidence) {
+            member(group).diverged(evidence);
+        }
+
+        @Override
         public boolean mayStand(RaftGroupId group) {
             GroupMember member = groups.get(group);
             return member == null || member.mayStand();

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -40,12 +41,18 @@ import org.apache.ratis.util.ProtoUtils;
 final class Confirmations {
     private final RaftServer server;
     private final Predicate<RaftGroupId> appending;
+    private final BiConsumer<RaftGroupId, String> diverged;
     private final VotesGiven votes = new VotesGiven();
 
     /// Creates the wrapper for one Ratis server.
     ///
     /// @param appending whether a group has a request with entries in flight
-    Confirmations(RaftServer server, Predicate<RaftGroupId> appending) {
+    /// @param diverged receives the evidence if a leader sends another entry than the log has for the same term and index
+    Confirmations(
+            RaftServer server,
+            Predicate<RaftGroupId> appending,
+            BiConsumer<RaftGroupId, String> diverged) {
+        this.diverged = diverged;
         this.server = server;
         this.appending = appending;
     }
@@ -70,6 +77,7 @@ final class Confirmations {
             return heartbeat(request);
         }
         RaftLog log = server.getDivision(groupOf(request)).getRaftLog();
+        requireSameEntries(request, log);
         if (isDuplicate(request, log)) {
             return confirmDuplicate(request, log);
         }
@@ -81,6 +89,29 @@ final class Confirmations {
         return reply.thenComposeAsync(
                 done -> confirm(request, done),
                 task -> Thread.ofVirtual().name("append-to-follow").start(task));
+    }
+
+    /// Raft takes two entries with the same term and index to be equal. They differ if a majority has forgotten a term, and
+    /// has used its number again.
+    private void requireSameEntries(AppendEntriesRequestProto request, RaftLog log)
+            throws IOException {
+        for (LogEntryProto sent : request.getEntriesList()) {
+            if (sent.getIndex() >= log.getNextIndex()) {
+                return;
+            }
+            LogEntryProto own = sent.hasStateMachineLogEntry() ? log.get(sent.getIndex()) : null;
+            if (own != null
+                    && own.getTerm() == sent.getTerm()
+                    && !own.getStateMachineLogEntry()
+                            .getLogData()
+                            .equals(sent.getStateMachineLogEntry().getLogData())) {
+                String evidence =
+                        "the leader has another entry %d of term %d than this node"
+                                .formatted(sent.getIndex(), sent.getTerm());
+                diverged.accept(groupOf(request), evidence);
+                throw new IOException(evidence);
+            }
+        }
     }
 
     private static RaftGroupId groupOf(AppendEntriesRequestProto request) {

@@ -86,6 +86,9 @@ public final class RatisServer {
         /// not block.
         void stored(RaftGroupId group);
 
+        /// Reports that the leader has sent another entry than this node has for the same term and index. Does not block.
+        void diverged(RaftGroupId group, String evidence);
+
         /// Returns the handler of peer requests for a group, given the 16 bytes of its id. There is
         /// a handler even for a group that this process does not have.
         PeerServer.Handler services(ByteString group);
@@ -134,7 +137,8 @@ public final class RatisServer {
                         groups::mayStand,
                         groups::stateMachine,
                         forgottenAfter,
-                        groups::stored)
+                        groups::stored,
+                        groups::diverged)
                 .register(parameters);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,

@@ -3,6 +3,7 @@ package io.lattice.raft.ratis;
 import io.lattice.raft.peer.StoredVotes;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import java.time.Duration;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -33,6 +34,7 @@ import org.apache.ratis.util.ProtoUtils;
 /// @param machines returns the state machine of a group
 /// @param forgottenAfter the timeout after which an append counts as dropped ([SerializedAppends])
 /// @param stored is called when more of a group's log is on disk
+/// @param diverged is called when a leader's entry contradicts a group's log
 record RatisTransport(
         Function<RaftGroupId, LogAppenders> appenders,
         PeerChannels channels,
@@ -41,7 +43,8 @@ record RatisTransport(
         Predicate<RaftGroupId> mayStand,
         Function<RaftGroupId, LatticeStateMachine> machines,
         Duration forgottenAfter,
-        Consumer<RaftGroupId> stored) {
+        Consumer<RaftGroupId> stored,
+        BiConsumer<RaftGroupId, String> diverged) {
     private static final String PARAMETER = "lattice.transport";
 
     /// Passes this transport to the factory that Ratis creates through [Type].
@@ -105,7 +108,8 @@ record RatisTransport(
                                     transport::respond,
                                     transport.forgottenAfter,
                                     transport.stored,
-                                    group -> transport.votes.sync(group.getUuid()))),
+                                    group -> transport.votes.sync(group.getUuid()),
+                                    transport.diverged)),
                     transport.votes,
                     transport.elections,
                     transport.mayStand,

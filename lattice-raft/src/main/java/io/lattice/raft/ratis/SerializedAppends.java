@@ -21,6 +21,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -132,12 +133,13 @@ final class SerializedAppends {
             Responder responder,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored,
-            Consumer<RaftGroupId> syncVote) {
+            Consumer<RaftGroupId> syncVote,
+            BiConsumer<RaftGroupId, String> diverged) {
         this.stored = stored;
         this.syncVote = syncVote;
         this.elections = elections;
         this.server = server;
-        this.confirmations = new Confirmations(server, this::isAppending);
+        this.confirmations = new Confirmations(server, this::isAppending, diverged);
         this.installing = installing;
         this.responder = responder;
         this.forgottenAfter = forgottenAfter;
@@ -152,6 +154,7 @@ final class SerializedAppends {
     ///     them
     /// @param stored is called when more of a group's log is on disk; must not block
     /// @param syncVote makes a group's term and vote durable, so that no event loop has to
+    /// @param diverged see [Confirmations]
     static RaftServer before(
             RaftServer server,
             ElectionGuard elections,
@@ -159,10 +162,18 @@ final class SerializedAppends {
             Responder responder,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored,
-            Consumer<RaftGroupId> syncVote) {
+            Consumer<RaftGroupId> syncVote,
+            BiConsumer<RaftGroupId, String> diverged) {
         SerializedAppends turns =
                 new SerializedAppends(
-                        server, elections, installing, responder, forgottenAfter, stored, syncVote);
+                        server,
+                        elections,
+                        installing,
+                        responder,
+                        forgottenAfter,
+                        stored,
+                        syncVote,
+                        diverged);
         return (RaftServer)
                 Proxy.newProxyInstance(
                         RaftServer.class.getClassLoader(),

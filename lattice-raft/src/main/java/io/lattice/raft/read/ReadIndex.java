@@ -87,6 +87,7 @@ public final class ReadIndex {
     private final PeerSender peers;
     private final ApplyWait applyWait;
     private final Pauses pauses;
+    private final Consumer<String> diverged;
     private final CommitHistory history = new CommitHistory();
     private final StartCorrection correction;
 
@@ -100,7 +101,15 @@ public final class ReadIndex {
     private boolean alarmSet;
     private boolean stopped;
 
-    public ReadIndex(LeadershipView raft, PeerSender peers, ApplyWait applyWait, Pauses pauses) {
+    /// @param diverged receives the evidence if a confirmed leader lacks an entry that this node has committed. No read is
+    ///     served then
+    public ReadIndex(
+            LeadershipView raft,
+            PeerSender peers,
+            ApplyWait applyWait,
+            Pauses pauses,
+            Consumer<String> diverged) {
+        this.diverged = diverged;
         this.raft = raft;
         this.peers = peers;
         this.applyWait = applyWait;
@@ -301,6 +310,7 @@ public final class ReadIndex {
             return;
         }
         round.leader = leader;
+        round.known = raft.committedIndex();
         peers.send(
                 leader,
                 PeerRequest.newBuilder().setReadIndex(ReadIndexRequest.getDefaultInstance()),
@@ -308,10 +318,14 @@ public final class ReadIndex {
     }
 
     private void onReadIndex(ReadRound round, @Nullable PeerReply reply) {
-        if (reply != null && reply.getReadIndex().getConfirmed()) {
-            finish(round, reply.getReadIndex().getIndex());
-        } else {
+        if (reply == null || !reply.getReadIndex().getConfirmed()) {
             round.leader = null;
+        } else if (reply.getReadIndex().getIndex() < round.known) {
+            diverged.accept(
+                    "the leader has committed up to entry %d, and this node up to entry %d"
+                            .formatted(reply.getReadIndex().getIndex(), round.known));
+        } else {
+            finish(round, reply.getReadIndex().getIndex());
         }
     }
 

@@ -22,6 +22,9 @@ final class ReadRound {
     /// declined.
     volatile @Nullable String leader;
 
+    /// The commit index that this follower knew before it asked.
+    volatile long known;
+
     /// The term in which this node leads; 0 on a follower.
     volatile long term;
 

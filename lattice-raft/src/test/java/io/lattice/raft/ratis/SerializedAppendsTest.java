@@ -2,6 +2,7 @@ package io.lattice.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -62,7 +63,8 @@ class SerializedAppendsTest {
                     (_, response) -> response,
                     Duration.ofMinutes(1),
                     stored::add,
-                    _ -> {});
+                    _ -> {},
+                    (_, evidence) -> fail(evidence));
 
     /// The first request of a term is handled on a thread of its own.
     @BeforeEach

@@ -15,6 +15,7 @@ import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assertions;
 
 /// Three nodes, the first of which leads at first, whose messages take their time on a clock that the test drives. A message that
 /// meets a break of the network is held up, as TCP does, and comes after it.
@@ -120,7 +121,8 @@ final class DistantNodes implements Pauses {
     final class Node implements LeadershipView, PeerSender {
         private final String id;
         private final ApplyWait applied = new ApplyWait();
-        private final ReadIndex readIndex = new ReadIndex(this, this, applied, DistantNodes.this);
+        private final ReadIndex readIndex =
+                new ReadIndex(this, this, applied, DistantNodes.this, Assertions::fail);
         private long knownTerm;
         private String knownLeader = "";
         private long index;

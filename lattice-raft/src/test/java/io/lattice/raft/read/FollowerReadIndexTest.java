@@ -24,6 +24,18 @@ class FollowerReadIndexTest extends ReadIndexFixture {
     }
 
     @Test
+    void aLeaderThatLacksACommittedEntryConfirmsNoRead() {
+        standing.follows("n2", 5);
+        read("a");
+
+        peers.next("n2").readIndex(9);
+
+        assertThat(events)
+                .containsExactly(
+                        "the leader has committed up to entry 9, and this node up to entry 10");
+    }
+
+    @Test
     void aFollowerDoesNotWaitForAFormerLeader() {
         standing.follows("n2", 5);
         read("a");
@@ -52,7 +64,7 @@ class FollowerReadIndexTest extends ReadIndexFixture {
     @Test
     void aFollowerAsksTheLeaderAndWaitsUntilItHasAppliedThatMuch() {
         ApplyWait behind = new ApplyWait();
-        ReadIndex follower = new ReadIndex(standing, peers, behind, time);
+        ReadIndex follower = new ReadIndex(standing, peers, behind, time, events::add);
         standing.follows("n2", 5);
         follower.await(Long.MAX_VALUE / 2, () -> events.add("a"), failure -> events.add("failed"));
 

@@ -16,8 +16,8 @@ abstract class ReadIndexFixture {
     final FakePeers peers = new FakePeers();
     final ApplyWait applyWait = new ApplyWait();
     final FrozenTime time = new FrozenTime();
-    final ReadIndex readIndex = new ReadIndex(standing, peers, applyWait, time);
     final List<String> events = new ArrayList<>();
+    final ReadIndex readIndex = new ReadIndex(standing, peers, applyWait, time, events::add);
 
     @BeforeEach
     void everythingIsApplied() {

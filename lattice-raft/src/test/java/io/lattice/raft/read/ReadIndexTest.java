@@ -277,7 +277,7 @@ class ReadIndexTest extends ReadIndexFixture {
     void aReadWaitsUntilWhatWasCommittedWhenItsRoundBeganIsApplied() {
         ApplyWait behind = new ApplyWait();
         behind.advance(9);
-        ReadIndex slow = new ReadIndex(standing, peers, behind, time);
+        ReadIndex slow = new ReadIndex(standing, peers, behind, time, events::add);
         slow.await(Long.MAX_VALUE / 2, () -> events.add("a"), failure -> events.add("failed"));
         standing.commits(12);
 
@@ -391,7 +391,7 @@ class ReadIndexTest extends ReadIndexFixture {
     @Test
     void aReadThatIsNotAppliedInTimeFails() {
         ApplyWait behind = new ApplyWait();
-        ReadIndex slow = new ReadIndex(standing, peers, behind, time);
+        ReadIndex slow = new ReadIndex(standing, peers, behind, time, events::add);
         long deadline = time.nanos() + SECOND;
         slow.await(deadline, () -> events.add("a"), failure -> events.add("a " + failure));
         peers.of("n2").term(5);
