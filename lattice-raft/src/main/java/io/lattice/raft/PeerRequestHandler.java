@@ -96,8 +96,15 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     @Override
     public void join(JoinRequest request, Consumer<JoinReply> callback) {
-        long publicId = formed.get().getPublicId();
-        admit(request, reply -> callback.accept(reply.toBuilder().setPublicId(publicId).build()));
+        ProbeReply log = formed.get();
+        admit(
+                request,
+                reply ->
+                        callback.accept(
+                                reply.toBuilder()
+                                        .setPublicId(log.getPublicId())
+                                        .setLogId(log.getLogId())
+                                        .build()));
     }
 
     private void admit(JoinRequest request, Consumer<JoinReply> callback) {

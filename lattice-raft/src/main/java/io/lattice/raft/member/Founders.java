@@ -199,14 +199,16 @@ public final class Founders implements AutoCloseable {
         return group(group).progress() == Progress.EMPTIED;
     }
 
-    /// Records the client-visible cluster id of the log that this node joins. The id may have
-    /// changed through `--force-new-cluster` since the node left.
-    void notePublicId(UUID group, long publicId) throws IOException {
+    /// Records the ids of the log whose leader has accepted this node. They may have changed through a forced recovery
+    /// since the node left, or since it began to join.
+    void noteAccepted(UUID group, long publicId, long logId) throws IOException {
         Group known = group(group);
-        if (publicId != PublicIds.BY_NAME && publicId != known.publicId()) {
+        if (publicId != PublicIds.BY_NAME
+                && (publicId != known.publicId() || (logId != 0 && logId != known.logId()))) {
             store(
                     group,
-                    new Group(known.founders(), publicId, 0, known.logMade(), known.progress()));
+                    new Group(
+                            known.founders(), publicId, logId, known.logMade(), known.progress()));
         }
     }
 

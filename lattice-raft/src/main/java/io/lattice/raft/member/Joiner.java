@@ -57,9 +57,14 @@ record Joiner(
             }
             GroupSettings wanted = group.get();
             List<String> obstacles = new ArrayList<>();
+            boolean empty = view.flushedIndex() < 0;
             JoinReply accepted = askAll(wanted, obstacles).orElse(null);
-            if (accepted != null && isConfirmedByLog(accepted)) {
-                records.notePublicId(id, accepted.getPublicId());
+            boolean confirmed = accepted != null && isConfirmedByLog(accepted);
+            // The leader may make this node a voter before the next poll.
+            if (accepted != null && (empty || confirmed)) {
+                records.noteAccepted(id, accepted.getPublicId(), accepted.getLogId());
+            }
+            if (accepted != null && confirmed) {
                 if (records.isEmptied(id)) {
                     records.noteRefilled(id);
                     calls.suspendCandidacy(false);
