@@ -54,7 +54,9 @@ record Advisor(
             say("The catalog in group g1 lacks changes of the copy on %s.", rival);
             advice.addChoices(choices.rebuildCatalog(rival));
         } else if (groups.stream().noneMatch(group -> tend(group, group.complete()))) {
-            say("There is nothing to recover. `lattice status` checks everything else.");
+            String proviso =
+                    groups.getFirst().areMembersInDoubt() ? ", if those are all members" : "";
+            say("There is nothing to recover%s. `lattice status` checks everything else.", proviso);
         }
     }
 
@@ -131,6 +133,7 @@ record Advisor(
     private void offerPick(SurveyedGroup group, DataCopy kept) {
         DataCopy leader = group.serving(kept);
         Set<String> others = group.nodesWith(copy -> !kept.contains(copy));
+        others.addAll(Sets.filter(group.members(null).keySet(), group::isUnknown));
         Choice.Builder choice =
                 leader != null
                         ? choices.keepServing(group, leader, others)
@@ -207,6 +210,10 @@ record Advisor(
             offerToIdle(group, leader, idle.contains(self) ? Set.of(self) : idle);
         } else if (group.leaders().size() > 1) {
             say("Stop the nodes that are no members of the cluster that %s leads.", leader.name());
+        } else if (group.copy(self) != null && !members.contains(self)) {
+            say(
+                    "This node is no member of group %s any more. docs/change-members.md says how to add it again.",
+                    group.name());
         } else {
             return false;
         }

@@ -32,6 +32,12 @@ record Losses(SurveyedGroup group, DataCopy kept) {
                     lost.stream().filter(other -> other.contains(copy)).map(Losses::label).toList();
             losses.addAll(describe(Difference.of(copy, kept), have(holders)));
         }
+        for (DataCopy leader : group.leaders()) {
+            if (emptied.contains(leader.name())
+                    && !(kept.serves() && kept.isOfSameCluster(leader))) {
+                losses.add("any writes that " + leader.name() + " takes until it is stopped");
+            }
+        }
         Set<String> unread =
                 Sets.filter(
                         emptied,
@@ -56,6 +62,11 @@ record Losses(SurveyedGroup group, DataCopy kept) {
                     .keySet()
                     .forEach(
                             name -> losses.add(tenant(name) + ", whose backup cannot be restored"));
+        } else if (!kept.isUsedNode()) {
+            losses.add(
+                    "all earlier data, because "
+                            + kept.name()
+                            + " is empty. A node that is not in the table may have it");
         } else if (!group.isMajority(logs) || logs.size() <= group.members(kept).size() / 2) {
             // Among the logs of a majority, one has every committed entry.
             losses.add(

@@ -1,8 +1,8 @@
 package io.lattice.cli.recovery;
 
 import com.google.common.collect.Lists;
+import io.lattice.cli.backup.commands.BackupSource;
 import io.lattice.gateway.wire.HostPort;
-import io.lattice.server.backup.keyring.KeyringSource;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
@@ -24,7 +24,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -133,32 +132,13 @@ final class NodeOptions {
         return new NodeCommands(
                 node,
                 members(config),
-                file != null && backup.equals(config.backup()) ? node : backupOptions(backup),
+                file != null && backup.equals(config.backup())
+                        ? node
+                        : BackupSource.optionsOf(backup, NodeCommands::quote),
                 JoinSettings.of(config, file == null),
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR,
                 otherUser(config),
                 ".old-" + STAMP.format(Instant.now()));
-    }
-
-    private static String backupOptions(BackupConfig backup) {
-        StringJoiner line = new StringJoiner(" ");
-        // The options are named like the variables.
-        new TreeMap<>(backup.locationVariables())
-                .forEach((variable, value) -> {
-                    String name =
-                            variable.toLowerCase(Locale.ROOT)
-                                    .replaceAll("^lattice_[a-z]+_|_path$", "");
-                    line.add(
-                            "--"
-                                    + (name.equals("to") ? "from" : name.replace('_', '-'))
-                                    + "="
-                                    + NodeCommands.quote(value));
-                });
-        // The program's arguments may be secret.
-        return line
-                + (backup.keyring() instanceof KeyringSource.Program
-                        ? " --keyring-command YOUR_COMMAND"
-                        : "");
     }
 
     /// Returns the user to whom the node's data belongs if root runs this command for another, or else an empty string.

@@ -268,7 +268,7 @@ class RecoverCommandTest {
         lose(0);
         cluster.startAll();
         assertThat(advice(0, "--keep n1 ", TAKE_OVER).getChoices(0).getLosses(0))
-                .contains("of tenant acme, which the backup has");
+                .contains("of tenant acme", ", which the backup has");
         RecoveryAdvice advice = advice(0, RESTORE);
         grown.await("the problem", () -> grown.lattice("status").out().contains("PROBLEM"));
         follow(advice.getChoices(0));

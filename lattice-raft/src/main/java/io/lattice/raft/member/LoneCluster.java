@@ -104,7 +104,7 @@ public record LoneCluster(
                             .keySet();
             if (members.size() > 1) {
                 throw new DirectoryException(
-                        "--force-new-cluster was given at the last start too, and group %s has grown to %s since. Remove the option. If the other members are lost again, run `lattice force` first. To obey the option at every start, as etcd does, set cluster.allow_repeated_force = true, or the variable LATTICE_CLUSTER_ALLOW_REPEATED_FORCE=true"
+                        "--force-new-cluster was given at the last start too, and group %s has grown to %s since. Remove the option. If the other members are lost again, run `lattice force` first. To obey the option at every start, as etcd does, set cluster.allow_repeated_force = true, or the variable LATTICE_CLUSTER_ALLOW_REPEATED_FORCE=true. Each such start then drops the other members, and all writes that only they have"
                                 .formatted(group.name(), new TreeSet<>(members)));
             }
         }

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -146,7 +147,9 @@ public final class AgreedManifest implements ManifestSource {
                 && members.voters().size() + members.listeners().size() > 1) {
             LOG.warn(
                     "cluster.peers names no other node: if this one lost its data, it would begin a cluster of its own; the members are {}",
-                    members);
+                    members.members().stream()
+                            .map(node -> node.nodeId() + "=" + node.raftAddress())
+                            .collect(Collectors.joining(",")));
         }
     }
 

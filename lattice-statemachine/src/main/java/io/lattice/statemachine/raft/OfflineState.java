@@ -56,6 +56,10 @@ public final class OfflineState {
             store.checkpoint(target);
         }
         FileTrees.delete(replayed);
+        if (end.index() < 0) {
+            throw new IOException(
+                    "this node has not received any data yet, so there is nothing to force. Run `lattice recover` to find a node that has the data");
+        }
         RestoredState.rewind(target, options, /* keepMembers= */ false);
         return end;
     }

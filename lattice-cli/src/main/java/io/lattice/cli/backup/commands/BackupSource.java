@@ -17,7 +17,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -26,7 +30,7 @@ import picocli.CommandLine.Spec;
 
 /// The options that say where a backup is and how to read it. They default to a node's
 /// configuration file, if one is named.
-final class BackupSource {
+public final class BackupSource {
 
     private volatile Duration retryTime = Duration.ofMinutes(5);
 
@@ -207,5 +211,27 @@ final class BackupSource {
 
     private ParameterException misused(String text) {
         return new ParameterException(spec.commandLine(), text);
+    }
+
+    /// Returns the options that name a node's backup, for a shell.
+    public static String optionsOf(BackupConfig backup, UnaryOperator<String> quoting) {
+        StringJoiner line = new StringJoiner(" ");
+        // The options are named like the variables.
+        new TreeMap<>(backup.locationVariables())
+                .forEach((variable, value) -> {
+                    String name =
+                            variable.toLowerCase(Locale.ROOT)
+                                    .replaceAll("^lattice_[a-z]+_|_path$", "");
+                    line.add(
+                            "--"
+                                    + (name.equals("to") ? "from" : name.replace('_', '-'))
+                                    + "="
+                                    + quoting.apply(value));
+                });
+        // The program's arguments may be secret.
+        return line
+                + (backup.keyring() instanceof KeyringSource.Program
+                        ? " --keyring-command YOUR_COMMAND"
+                        : "");
     }
 }
