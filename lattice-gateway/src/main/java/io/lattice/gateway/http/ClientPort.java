@@ -14,6 +14,7 @@ import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.security.CertificateRequired;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryMethods;
+import io.lattice.gateway.wire.StreamWarnings;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.raft.connections.ConnectionCount;
 import io.lattice.raft.connections.FailedHandshakes;
@@ -63,7 +64,7 @@ public final class ClientPort {
                 List<? extends SocketAddress> plain,
                 @Nullable PortTls tls)
                 throws IOException {
-            this(bind(addresses, plain), tls, ClientRules.DEFAULT);
+            this(bind(addresses, plain), tls, ClientRules.DEFAULT.allowing(0));
         }
 
         private static List<ListeningSocket> bind(
@@ -100,6 +101,7 @@ public final class ClientPort {
         private final @Nullable UnaryMethods fastPath;
         private final List<ServerTransportFilter> filters;
         private final Set<String> clientStreams;
+        private final StreamWarnings warnings = new StreamWarnings();
         private volatile boolean stopping;
 
         Connections(
@@ -128,6 +130,10 @@ public final class ClientPort {
 
         Limits limits() {
             return limits;
+        }
+
+        StreamWarnings warnings() {
+            return warnings;
         }
 
         ConnectionCount count() {
@@ -266,7 +272,8 @@ public final class ClientPort {
                         .maxInboundMetadataSize(Limits.HEAD_BYTES_MAX)
                         .maxConcurrentCallsPerConnection(rules.callsMax())
                         .maxRstFramesPerWindow(
-                                Limits.RESETS_PER_WINDOW_MAX, Limits.RESET_WINDOW_SECONDS)
+                                Math.max(Limits.RESETS_PER_WINDOW_MAX, rules.callsMax()),
+                                Limits.RESET_WINDOW_SECONDS)
                         .handshakeTimeout(limits.handshake().toMillis(), TimeUnit.MILLISECONDS)
                         .maxConnectionIdle(limits.idle().toMillis(), TimeUnit.MILLISECONDS)
                         .keepAliveTime(rules.pingAfter().toMillis(), TimeUnit.MILLISECONDS)

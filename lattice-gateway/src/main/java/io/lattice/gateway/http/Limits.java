@@ -25,13 +25,9 @@ public record Limits(
     /// including gRPC metadata. It matches what proxies that add tokens to the headers allow.
     static final int HEAD_BYTES_MAX = 64 << 10;
 
-    /// Maximum number of calls in flight on one HTTP/2 connection.
-    static final int CALLS_PER_CONNECTION_MAX = 10_000;
-
-    /// Maximum number of stream resets per connection and time window. It equals the stream limit,
-    /// so a client may cancel all its watches at once, but one that opens and resets streams in a
-    /// loop is disconnected.
-    static final int RESETS_PER_WINDOW_MAX = CALLS_PER_CONNECTION_MAX;
+    /// The stream resets per connection and time window, unless the connection may have more streams. So a client may cancel all
+    /// its watches at once, but one that opens and resets streams in a loop is disconnected.
+    static final int RESETS_PER_WINDOW_MAX = 10_000;
 
     static final int RESET_WINDOW_SECONDS = 10;
 

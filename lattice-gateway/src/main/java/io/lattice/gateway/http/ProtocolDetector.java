@@ -4,12 +4,18 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryCalls;
 import io.lattice.gateway.unary.UnaryMethods;
+import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.RoomyAllocator;
+import io.lattice.gateway.wire.StreamWarnings;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -127,6 +133,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         boolean servesGrpc =
                 ListeningSocket.of(ctx.channel()).serves() != ListeningSocket.Serves.HTTP;
         Http2Requests requests = Http2Requests.install(port, grpc, session, servesGrpc);
+        warnWhenFull(ctx.channel());
         UnaryMethods fastPath = port.fastPath();
         if (fastPath != null && servesGrpc) {
             UnaryCalls.install(fastPath, grpc);
@@ -134,6 +141,23 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         ctx.pipeline().addBefore(ctx.name(), null, new PingAnswers(grpc.connection()));
         GrpcTransport.toGrpc(
                 ctx, new FairReads(System::nanoTime), grpc, session, requests::controlOfCall);
+    }
+
+    private void warnWhenFull(Channel channel) {
+        int callsMax = port.listeners().rules().callsMax();
+        Http2Connection connection = grpc.connection();
+        StreamWarnings warnings = port.warnings();
+        connection.addListener(
+                new Http2ConnectionAdapter() {
+                    @Override
+                    public void onStreamActive(Http2Stream stream) {
+                        if (connection.numActiveStreams() >= callsMax) {
+                            warnings.connectionIsFull(
+                                    ClientAddresses.of(GrpcTransport.attributes(channel, null)),
+                                    callsMax);
+                        }
+                    }
+                });
     }
 
     private @Nullable SSLSession session() {

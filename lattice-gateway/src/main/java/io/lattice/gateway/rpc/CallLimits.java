@@ -16,6 +16,7 @@ import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.methods.MethodTrait;
+import io.lattice.gateway.wire.StreamWarnings;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class CallLimits implements ServerInterceptor {
     private final Pool streams;
     private final ResponseMemory memory;
     private final EndableStreams lasting = new EndableStreams();
+    private final StreamWarnings warnings = new StreamWarnings();
 
     /// The limit for health check streams, which belong to no tenant and must not use a tenant's
     /// slots.
@@ -73,14 +75,15 @@ public final class CallLimits implements ServerInterceptor {
         if (HealthGrpc.SERVICE_NAME.equals(method.getServiceName())) {
             return unary
                     ? next.startCall(call, headers)
-                    : new PlacedCall<>(call, healthStreams, memory.of(0)).start(headers, next);
+                    : new PlacedCall<>(call, healthStreams, memory.of(0))
+                            .start(headers, next, warnings);
         }
         Tenant tenant = Tenant.current();
         int keyspace = tenant.keyspace();
         PlacedCall<Q, A> placed =
                 new PlacedCall<>(call, (unary ? calls : streams).of(keyspace), memory.of(keyspace));
         if (unary && !MethodTrait.LASTING.appliesTo(method)) {
-            return placed.start(headers, next);
+            return placed.start(headers, next, warnings);
         }
         ServerCallHandler<Q, A> service =
                 method.getType().clientSendsOneMessage()
@@ -93,7 +96,9 @@ public final class CallLimits implements ServerInterceptor {
                                         .start(metadata, next);
         Supplier<@Nullable Status> denial = admission.access();
         return placed.start(
-                headers, (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial));
+                headers,
+                (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial),
+                warnings);
     }
 
     /// Returns the tenant's current rate meter. The tenant's quota may change while a stream is

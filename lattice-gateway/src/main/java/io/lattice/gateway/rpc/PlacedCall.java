@@ -4,10 +4,13 @@ import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.wire.ClientAddresses;
+import io.lattice.gateway.wire.StreamWarnings;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 
 /// Wraps a gRPC call so that it holds a place (one of its tenant's slots for concurrent calls or
@@ -48,9 +51,12 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     }
 
     /// Starts the call, or refuses it if the tenant has no free slot.
-    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
+    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next, StreamWarnings warnings) {
         Status refusal = places.takeOrRefuse(1);
         if (refusal != null) {
+            if (getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
+                warnings.streamIsRefused(ClientAddresses.of(getAttributes()), places.used());
+            }
             close(refusal, new Metadata());
             return new Listener<>() {};
         }

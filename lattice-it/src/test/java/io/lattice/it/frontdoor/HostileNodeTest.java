@@ -71,7 +71,7 @@ class HostileNodeTest {
 
     @BeforeAll
     static void start() {
-        cluster = CLUSTERS.plain("hostile", new LatticeKind(), 1);
+        cluster = CLUSTERS.plain("hostile", new LatticeKind("[limits]\nstreams_max = 2000\n"), 1);
         node = cluster.node(0);
         honest = cluster.client(0);
     }

@@ -200,7 +200,7 @@ final class ConfigKeys {
     static final ConfigKey<Integer> GRPC_CONNECTION_CALLS =
             ConfigKey.withDefault(
                     "listeners.grpc.connection_calls_max",
-                    ValueType.int32(1, ClientRules.DEFAULT.callsMax()),
+                    ValueType.int32(0, Integer.MAX_VALUE),
                     ClientRules.DEFAULT.callsMax());
     static final ConfigKey<Duration> GRPC_PING_PAUSE_MIN =
             ConfigKey.withDefault(

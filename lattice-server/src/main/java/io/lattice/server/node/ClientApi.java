@@ -8,6 +8,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.lattice.cp.routing.RoutingTable;
 import io.lattice.gateway.admission.EpochCheck;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.ServerNameUrls;
 import io.lattice.gateway.admission.TenantAdmission;
@@ -139,7 +140,13 @@ final class ClientApi {
                         limits::endDenied);
         node.access().offerViews(exchange, admission);
         return ClientPort.start(
-                new ClientPort.Listeners(sockets, tls, config.grpc().rules()),
+                new ClientPort.Listeners(
+                        sockets,
+                        tls,
+                        config.grpc()
+                                .rules()
+                                .allowing(
+                                        config.limits().capacity().ofNode(Limit.STREAMS).value())),
                 ClientPortMapping.limits(config, checks, files, groups.all().size()),
                 services().map(checks::check).toList(),
                 interceptors(),

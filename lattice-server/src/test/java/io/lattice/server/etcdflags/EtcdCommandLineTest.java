@@ -62,6 +62,8 @@ class EtcdCommandLineTest {
                                 Duration.ofSeconds(2),
                                 Duration.ofMinutes(3),
                                 Duration.ofSeconds(4)));
+        assertThat(start("--max-concurrent-streams=50000").config().grpc().rules().callsMax())
+                .isEqualTo(50_000);
         assertThat(start("--max-concurrent-streams=4294967295").config().grpc().rules())
                 .isEqualTo(ClientRules.DEFAULT);
     }
