@@ -145,6 +145,19 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The console links the pages that its advice names. -->
+      <resource>
+        <directory>../docs</directory>
+        <includes>
+          <include>*.md</include>
+        </includes>
+        <targetPath>io/lattice/cli/console/page/docs</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

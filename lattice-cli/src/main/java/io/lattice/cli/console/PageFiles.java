@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// Finds the files of the page among the resources. Only plain names are looked up, so no path leads to
 /// another resource.
 final class PageFiles {
-    private static final Pattern OWN = Pattern.compile("/(?:[a-z]+/)?[a-z-]+\\.(html|js|css|svg)");
+    private static final Pattern OWN =
+            Pattern.compile("/(?:[a-z]+/)?[a-z0-9_-]+\\.(html|js|css|svg|md)");
 
     private static final String HTM =
             "/META-INF/resources/_static/htm/" + BuildVersion.of("htm") + "/";
@@ -55,6 +56,7 @@ final class PageFiles {
     private static String contentType(String extension) {
         return switch (extension) {
             case "js" -> "text/javascript; charset=utf-8";
+            case "md" -> "text/plain; charset=utf-8";
             case "svg" -> "image/svg+xml";
             default -> "text/" + extension + "; charset=utf-8";
         };

@@ -160,7 +160,8 @@ public final class ClusterSurvey {
                                     + (leads
                                             ? " leader"
                                             : member.getListener() ? " listener" : " voter"))
-                    .setLagEntries(Math.max(node.getLagEntries(), member.getLagEntries()));
+                    .setLagEntries(Math.max(node.getLagEntries(), member.getLagEntries()))
+                    .setLagUnknown(node.getLagUnknown() || !group.getConfirmed());
         }
     }
 }

@@ -96,6 +96,19 @@ final class Browser implements AutoCloseable {
                 () -> (Boolean) run("return document.documentElement.scrollWidth <= innerWidth"));
     }
 
+    /// Returns the texts of the buttons that are cut off, and of the keys that have only a few letters in a line.
+    List<?> crampedElements() {
+        return (List<?>)
+                run(
+                        """
+                        const all = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility());
+                        const edge = (e) => (e.closest(".card") ?? document.body).getBoundingClientRect().right;
+                        const cut = all("main button").filter((e) => !e.closest(".scroll, dialog") && e.getBoundingClientRect().right > edge(e) + 1);
+                        const narrow = all("main .key").filter((e) => e.textContent.length > 20 && e.getBoundingClientRect().width < 70);
+                        return [...cut, ...narrow].map((e) => e.textContent);
+                        """);
+    }
+
     /// Waits for the first element that matches a selector and contains a text, and uses it. The page may replace it meanwhile.
     private void use(String selector, String text, Consumer<WebElement> action) {
         await(

@@ -112,10 +112,11 @@ class ConsoleTest {
     }
 
     private static void shoot(String name) throws IOException {
-        for (int width : List.of(800, 1280)) {
+        for (int width : List.of(400, 800, 1280)) {
             for (String theme : List.of("dark", "light")) {
                 browser.emulate(width, 860, theme);
                 browser.awaitNoOverflow();
+                assertThat(browser.crampedElements()).as("%s at %d pixels", name, width).isEmpty();
                 browser.screenshot(
                         SCREENSHOTS.resolve("%s-%s-%d.png".formatted(name, theme, width)));
             }
@@ -333,6 +334,32 @@ class ConsoleTest {
                         browser.run(
                                 "return window.broken ?? document.querySelector('main img, main script')"))
                 .isNull();
+    }
+
+    @Test
+    @Order(7)
+    void keysOfOtherScriptsAndWithSpacesStayDistinct() {
+        data.put("/scripts/\u0645\u062c\u0644\u062f/\u0645\u0644\u0641/42", "v");
+        data.put("/scripts/\u0645\u06cc\u200c\u0631\u0648\u0645", "v");
+        data.put("/scripts/name ", "v");
+        open("changes?prefix=/scripts/");
+
+        browser.see("/scripts/name\\x20", "\u0645\u06cc\\xe2\\x80\\x8c\u0631\u0648\u0645", "/42");
+        assertThat(
+                        browser.run(
+                                """
+                                const key = [...document.querySelectorAll("main a.key")].find((link) => link.textContent.endsWith("/42"));
+                                const [folder, file] = [...key.querySelectorAll("bdi")].map((part) => part.getBoundingClientRect().left);
+                                return folder < file;
+                                """))
+                .isEqualTo(true);
+    }
+
+    @Test
+    @Order(7)
+    void thePagesThatAdviceNamesAreServed() {
+        assertThat(curl(console.origin() + "/docs/replace-a-disk.md"))
+                .contains("200", "text/plain", "# Replace");
     }
 
     /// Returns the status line and the headers of a response, and its body.

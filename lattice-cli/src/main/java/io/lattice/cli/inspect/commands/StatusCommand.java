@@ -98,7 +98,7 @@ final class StatusCommand extends InspectCommand {
                         case DOWN, UNRECOGNIZED -> "DOWN";
                     },
                     orDash(String.join(", ", node.getRolesList())),
-                    Table.count(node.getLagEntries()),
+                    node.getLagUnknown() ? "-" : Table.count(node.getLagEntries()),
                     node.getDiskBytes() == 0 ? "-" : Table.bytes(node.getFreeBytes()),
                     orDash(node.getVersion()),
                     orDash(node.getEndpoint()),

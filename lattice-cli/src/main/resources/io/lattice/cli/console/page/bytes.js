@@ -1,6 +1,8 @@
 // Keys need not be UTF-8. The page holds a key as a string with one character for each byte.
 
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+/** Matches unusual spaces, and those beside an end, a slash or another space. */
+const HIDDEN_SPACE = /[^\P{Zs} ]|(?<=^|[/ ]) | (?=$|[/ ])/gu;
 
 export const fromWire = (base64) => atob(base64 ?? "");
 
@@ -11,6 +13,8 @@ export const toArray = (bytes) => Uint8Array.from(bytes, (byte) => byte.charCode
 export const fromText = (text) => Array.from(new TextEncoder().encode(text), (b) => String.fromCharCode(b)).join("");
 
 const hex = (byte) => byte.charCodeAt(0).toString(16).padStart(2, "0");
+
+const escaped = (bytes) => Array.from(bytes, (byte) => `\\x${hex(byte)}`).join("");
 
 /** Returns the text of some bytes, or null if they are not UTF-8. */
 export function toText(bytes) {
@@ -26,10 +30,13 @@ function plainText(bytes) {
   return text !== null && visible(text) === text ? text : null;
 }
 
-/** Returns a key as the commands print it. A very long key is cut. */
+/** Returns a key as text. Bytes that could not be seen or read appear as `\xNN`. A very long key is cut. */
 export function shown(bytes) {
   const doubled = bytes.replaceAll("\\", "\\\\");
-  const text = plainText(doubled) ?? doubled.replace(/[^ -~]/g, (byte) => `\\x${hex(byte)}`);
+  const readable = toText(doubled)?.replace(HIDDEN, (character) => escaped(fromText(character)));
+  const text = (readable ?? doubled.replace(/[^ -~]/g, escaped)).replace(HIDDEN_SPACE, (space) =>
+    escaped(fromText(space)),
+  );
   return text.length > 1000 ? `${text.slice(0, 1000)}…` : text;
 }
 

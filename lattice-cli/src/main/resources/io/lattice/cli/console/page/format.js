@@ -23,6 +23,13 @@ export function size(value) {
   return unit === 0 ? `${Math.round(bytes)} B` : `${(bytes / 1000 ** unit).toFixed(1)} ${" KMGT"[unit]}B`;
 }
 
+/** Prints a limit in the unit in which it was probably given, as `lattice status` does. */
+export function limit(value) {
+  const bytes = number(value);
+  const unit = [4, 3, 2, 1].find((power) => bytes % 1024 ** power === 0);
+  return unit && bytes % 1e6 !== 0 ? `${bytes / 1024 ** unit} ${" KMGT"[unit]}iB` : size(bytes);
+}
+
 export function duration(value) {
   const seconds = Math.round(number(value));
   if (seconds < 120) {

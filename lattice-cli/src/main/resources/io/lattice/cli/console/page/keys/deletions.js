@@ -1,5 +1,6 @@
 // The dialogs that delete keys. Each deletion is guarded by the revision that the user has seen.
 
+import { inOrder } from "/parts/frame.js";
 import { call } from "/api.js";
 import { shown, toWire } from "/bytes.js";
 import { keyCount, number } from "/format.js";
@@ -51,7 +52,7 @@ export function DeleteKeyDialog({ name, kv, onChanged, onClose }) {
   const revision = (problem?.read ? problem.latest?.version.kv : kv)?.mod_revision ?? 0;
   return html`
     <${Dialog} title="Delete this key?" confirm=${revision !== 0 && "Delete the key"} danger busy=${busy} onConfirm=${() => send(name, { revision, delete_key: true })} onClose=${onClose}>
-      <code>${shown(name)}</code>
+      <code>${inOrder(shown(name))}</code>
       <p>You can undo this on the page Changes until the history is compacted.</p>
       <${Problem} problem=${problem} conflict="Nothing was deleted, because somebody else has changed this key." />
       <${Failure} error=${error} />
@@ -72,7 +73,7 @@ export function DeletePrefixDialog({ prefix, onChanged, onClose }) {
       onConfirm=${() => send(prefix, { revision: revisions.read, delete_prefix: true })}
       onClose=${onClose}
     >
-      <code>${shown(prefix)}</code>
+      <code>${inOrder(shown(prefix))}</code>
       ${problem && html`<${Notice} tone="warn">${problem.outcome ? "Nothing was deleted, because keys were added after the count." : UNKNOWN}<//>`}
       <${Loaded} result=${counted}>
         ${() => html`<p>It has ${keys}. You can undo this on the page Changes until the history is compacted.</p>`}

@@ -5,7 +5,7 @@ import { useAction, useLoad } from "/hooks.js";
 import { DeleteKeyDialog } from "/keys/deletions.js";
 import { EditDialog, RestoreDialog } from "/keys/edits.js";
 import { Diff, Value } from "/keys/value.js";
-import { Card } from "/parts/frame.js";
+import { Card, inOrder } from "/parts/frame.js";
 import { Empty, Failure, Loaded, PossiblyStale } from "/parts/states.js";
 import { link } from "/route.js";
 import { html, useState } from "/preact.js";
@@ -25,7 +25,7 @@ const age = (second) => (second ? ` ${duration(Math.max(0, Date.now() / 1000 - s
 
 function Current({ name, latest, unfolded, onUnfold, onReveal, onEdit, onDelete }) {
   const kv = latest?.version.kv;
-  const title = html`<h2 class="key">${shown(name)}</h2>`;
+  const title = html`<h2 class="key">${inOrder(shown(name))}</h2>`;
   if (!kv) {
     const text = latest
       ? `Revision ${latest.version.revision} deleted it${age(latest.version.second)}.`

@@ -1,5 +1,6 @@
 // The dialogs that write a value.
 
+import { inOrder } from "/parts/frame.js";
 import { fromText, fromWire, shown, toText, toWire } from "/bytes.js";
 import { moment, sentence } from "/format.js";
 import { draftOf, jsonError, looksLikeJson } from "/keys/draft.js";
@@ -33,7 +34,7 @@ export function EditDialog({ name, kv, reveal, onChanged, onClose }) {
     ${!invalid && html`<small>${json && "The JSON is valid."} ${draft.notes.join(" ")}</small>`}`;
   return html`
     <${Dialog} title=${kv ? "Edit the value" : "New key"} wide unsaved=${text !== draft.text} onClose=${onClose} ...${buttons}>
-      ${kv || edit ? html`<code>${shown(key)}</code>` : field}
+      ${kv || edit ? html`<code>${inOrder(shown(key))}</code>` : field}
       ${edit ? review.content : editor}
       ${invalid && html`<${Notice} tone="bad">This is not valid JSON. ${sentence(invalid)}<//>`}
     <//>`;
@@ -51,7 +52,7 @@ export function RestoreDialog({ name, kv, version, at, reveal, onChanged, onClos
   const time = version.second ? ` (${moment(version.second)})` : "";
   return html`
     <${Dialog} title="Restore the value of revision ${version.revision}${time}" wide onClose=${onClose} ...${review.buttons}>
-      <code>${shown(name)}</code>
+      <code>${inOrder(shown(name))}</code>
       ${review.content}
     <//>`;
 }

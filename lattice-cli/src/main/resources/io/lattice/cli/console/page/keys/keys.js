@@ -5,7 +5,7 @@ import { Detail } from "/keys/detail.js";
 import { EditDialog } from "/keys/edits.js";
 import { Matches } from "/keys/matches.js";
 import { Tree } from "/keys/tree.js";
-import { Card, Choice, Filter, Page, Separator } from "/parts/frame.js";
+import { Card, Choice, Filter, inOrder, Page, Separator } from "/parts/frame.js";
 import { Empty, Failure, Notice } from "/parts/states.js";
 import { go, link } from "/route.js";
 import { html, useState } from "/preact.js";
@@ -20,7 +20,7 @@ function Folder({ name, separator, onDelete }) {
   return html`
     <${Card}>
       <div class="title">
-        <h2 class="key">${shown(name)}</h2>
+        <h2 class="key">${inOrder(shown(name))}</h2>
         ${onDelete && html`<button type="button" onClick=${onDelete}>Delete all keys</button>`}
       </div>
       <p class="facts">

@@ -1,5 +1,6 @@
 // The list that the tree and the search results share. It is one stop for the Tab key, and the arrow keys move in it.
 
+import { inOrder } from "/parts/frame.js";
 import { fromWire, shown } from "/bytes.js";
 import { keyCount, size } from "/format.js";
 import { Icon } from "/parts/icon.js";
@@ -87,7 +88,7 @@ export function Rows({ label, rows, wrap, selected, onSelect, onToggle }) {
             onKeyDown=${(event) => press(event, index)}
           >
             <span class="twist">${row.folder && html`<${Icon} name="open" />`}</span>
-            <span class="name">${row.label}</span>
+            <span class="name">${inOrder(row.label)}</span>
             <small>${row.note}</small>
           </div>`,
       )}

@@ -2,7 +2,7 @@ import { call, fullPage } from "/api.js";
 import { fromWire, shown, visible } from "/bytes.js";
 import { count, duration, keyCount, leaseId, number } from "/format.js";
 import { useLoad } from "/hooks.js";
-import { Bar, Card, KeyLink, Page, Table } from "/parts/frame.js";
+import { Bar, Card, inOrder, KeyLink, Page, Table } from "/parts/frame.js";
 import { Empty, Failure, Loaded, Notice } from "/parts/states.js";
 import { link } from "/route.js";
 import { html, useRef } from "/preact.js";
@@ -31,7 +31,7 @@ const CLAIMS = [
     title: "Lock or election",
     kind: "wide",
     cell: (claim) =>
-      html`<a class="key" href=${link("keys", { key: fromWire(claim.key) })}>${shown(fromWire(claim.name))}</a>`,
+      html`<a class="key" href=${link("keys", { key: fromWire(claim.key) })}>${inOrder(shown(fromWire(claim.name)))}</a>`,
   },
   { title: "Lease", cell: (claim) => html`<code>${leaseId(claim.lease.id)}</code>` },
   { title: "Standing", cell: (claim) => html`<${Standing} claim=${claim} />` },

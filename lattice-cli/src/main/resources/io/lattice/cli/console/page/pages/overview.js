@@ -1,5 +1,5 @@
 import { call } from "/api.js";
-import { count, duration, size } from "/format.js";
+import { count, duration, limit, size } from "/format.js";
 import { useLoad } from "/hooks.js";
 import { Chart } from "/parts/chart.js";
 import { Card, Figures, Page, Table } from "/parts/frame.js";
@@ -33,6 +33,17 @@ async function sample(signal) {
   return samples;
 }
 
+/** Shows the commands in a finding as code, and the pages of the manual as links. */
+const marked = (text = "") =>
+  text.split(/(`[^`]+`|docs\/[a-z0-9_-]+\.md)/).map((part, index) => {
+    if (index % 2 === 0) {
+      return part;
+    }
+    return part.startsWith("`")
+      ? html`<code>${part.slice(1, -1)}</code>`
+      : html`<a href="/${part}" target="_blank" rel="noopener">${part}</a>`;
+  });
+
 function Verdict({ view }) {
   const findings = view.findings ?? [];
   const warned = findings.length ? "warn" : "good";
@@ -44,9 +55,9 @@ function Verdict({ view }) {
     <section class="verdict ${tone}" role="status">
       <${Icon} name=${tone === "good" ? "good" : "alert"} />
       <div>
-        <h2>${view.verdict}</h2>
-        <p>${first?.problem ? first.advice : calm}</p>
-        ${listed.slice(0, 10).map((finding) => html`<p><b>${finding.text}</b> ${finding.advice}</p>`)}
+        <h2>${marked(view.verdict)}</h2>
+        <p>${first?.problem ? marked(first.advice) : calm}</p>
+        ${listed.slice(0, 10).map((finding) => html`<p><b>${marked(finding.text)}</b> ${marked(finding.advice)}</p>`)}
       </div>
     </section>`;
 }
@@ -64,7 +75,7 @@ const NODES = [
   { title: "Node", cell: (node) => html`<b>${node.name}</b>` },
   { title: "State", cell: (node) => html`<${NodeState} node=${node} />` },
   { title: "Roles", kind: "wide", cell: (node) => node.roles?.map(role) },
-  { title: "Lag", kind: "number", cell: (node) => count(node.lag_entries) },
+  { title: "Lag", kind: "number", cell: (node) => (node.lag_unknown ? "–" : count(node.lag_entries)) },
   { title: "Disk free", kind: "number", cell: (node) => (node.disk_bytes ? size(node.free_bytes) : "–") },
   { title: "Version", cell: (node) => node.version ?? "–" },
   { title: "Endpoint", cell: (node) => html`<code>${node.endpoint}</code>` },
@@ -72,8 +83,9 @@ const NODES = [
 
 function figures(tenant) {
   return [
+    ["Tenant", tenant.name],
     ["Keys", tenant.keys === undefined ? "–" : count(tenant.keys)],
-    [tenant.quota_bytes ? `Stored, of ${size(tenant.quota_bytes)}` : "Stored", size(tenant.stored_bytes)],
+    [tenant.quota_bytes ? `Stored, of ${limit(tenant.quota_bytes)}` : "Stored", size(tenant.stored_bytes)],
     ["Revision", count(tenant.revision)],
     ["Leases", count(tenant.leases)],
   ];

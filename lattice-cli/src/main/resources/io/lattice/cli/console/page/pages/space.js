@@ -2,7 +2,7 @@ import { call } from "/api.js";
 import { argument, foldersOf, fromWire, separatorOption, shown, toWire } from "/bytes.js";
 import { count, number, sentence, size } from "/format.js";
 import { useLoad } from "/hooks.js";
-import { Bar, Card, Figures, KeyLink, Page, Separator, Table } from "/parts/frame.js";
+import { Bar, Card, Figures, inOrder, KeyLink, Page, Separator, Table } from "/parts/frame.js";
 import { Empty, Loaded, Notice } from "/parts/states.js";
 import { Treemap } from "/parts/treemap.js";
 import { go, link } from "/route.js";
@@ -73,7 +73,7 @@ function Usage({ view, prefix, separator }) {
   const { total } = view;
   const colons = separator === "/" && view.largest?.some(({ key }) => /^[^/]+:[^/]*$/.test(fromWire(key)));
   const columns = [
-    { title: "Prefix", kind: "wide", cell: (row) => html`<a class="key" href=${row.href}>${row.label}</a>` },
+    { title: "Prefix", kind: "wide", cell: (row) => html`<a class="key" href=${row.href}>${inOrder(row.label)}</a>` },
     { title: "Share", cell: (row) => html`<${Bar} share=${bytesOf(row) / bytesOf(total)} />` },
     { title: "Keys", kind: "number", cell: (row) => count(row.keys) },
     { title: "Live", kind: "number", cell: (row) => size(row.live_bytes) },

@@ -1,7 +1,7 @@
-import { count, duration, number, size } from "/format.js";
+import { count, duration, limit, number, size } from "/format.js";
 import { Bar, Card, Filter, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Notice } from "/parts/states.js";
-import { go } from "/route.js";
+import { go, link } from "/route.js";
 import { html } from "/preact.js";
 
 const ROWS_MAX = 200;
@@ -24,7 +24,7 @@ function Name({ tenant }) {
 function Quota({ tenant }) {
   const share = number(tenant.stored_bytes) / number(tenant.quota_bytes);
   return tenant.quota_bytes
-    ? html`<${Bar} share=${share} tone=${share > 0.8 ? "warn" : ""} /> ${size(tenant.quota_bytes)}`
+    ? html`<${Bar} share=${share} tone=${share > 0.8 ? "warn" : ""} /> ${limit(tenant.quota_bytes)}`
     : "none";
 }
 
@@ -46,6 +46,13 @@ const TENANTS = [
   { title: "Backup", cell: (tenant) => html`<${Backup} backup=${tenant.backup} />` },
 ];
 
+/** A console stays with one tenant, so each other tenant needs a console of its own. */
+const opening = (own) => ({
+  title: "Open",
+  cell: ({ name }) =>
+    name === own ? html`<a href=${link("keys")}>Keys</a>` : html`<code>lattice console --tenant ${name}</code>`,
+});
+
 const GROUPS = [
   { title: "Group", cell: (group) => html`<b>${group.name}</b>` },
   { title: "Leader", cell: (group) => (group.confirmed ? group.leader : html`<span class="badge bad">none</span>`) },
@@ -64,9 +71,9 @@ const GROUPS = [
 ];
 
 export function Tenants({ params: { name = "" }, status }) {
-  const content = ({ tenants = [], groups = [] }) => {
+  const content = ({ tenant: own, tenants = [], groups = [] }) => {
     const rows = tenants.filter((tenant) => tenant.name.includes(name)).slice(0, ROWS_MAX);
-    const table = html`<${Table} label="Tenants" columns=${TENANTS} rows=${rows} />`;
+    const table = html`<${Table} label="Tenants" columns=${[...TENANTS, opening(own)]} rows=${rows} />`;
     const unsaved = tenants.length > 0 && tenants.every((tenant) => !tenant.backup);
     return html`
       ${unsaved && html`<${Notice}>The continuous backup is off. Set <code>backup.to</code> on the nodes to turn it on.<//>`}

@@ -2,7 +2,7 @@ import { call } from "/api.js";
 import { fromWire, shown, visible } from "/bytes.js";
 import { count, number, plural } from "/format.js";
 import { useLoad } from "/hooks.js";
-import { Card, Figures, Page, Table } from "/parts/frame.js";
+import { Card, Figures, inOrder, Page, Table } from "/parts/frame.js";
 import { Empty, Loaded, Missing } from "/parts/states.js";
 import { html } from "/preact.js";
 
@@ -25,7 +25,7 @@ function Ranges({ stream }) {
   const ranges = stream.ranges ?? [];
   const more = number(stream.watchers) - ranges.length;
   return html`
-    ${ranges.map((range) => html`<div><code>${rangeText(range)}</code></div>`)}
+    ${ranges.map((range) => html`<div><code>${inOrder(rangeText(range))}</code></div>`)}
     ${more > 0 && html`<small>and ${count(more)} more</small>`}`;
 }
 

@@ -55,8 +55,12 @@ export function Bar({ share, tone = "" }) {
   return html`<span class="bar ${tone}"><span style=${{ width: `${Math.min(100, 100 * (share || 0))}%` }} /></span>`;
 }
 
+/** Shows a key's parts in their order, also if their script runs from right to left. */
+export const inOrder = (text) =>
+  text.split(/([!-/:-@[-`{-~]+)/).map((part) => (/[^ -~]/.test(part) ? html`<bdi>${part}</bdi>` : part));
+
 export function KeyLink({ name, at }) {
-  return html`<a class="key" href=${link("keys", { key: name, at })}>${shown(name)}</a>`;
+  return html`<a class="key" href=${link("keys", { key: name, at })}>${inOrder(shown(name))}</a>`;
 }
 
 /** A text field that applies its bytes on Enter. */
