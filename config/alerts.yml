@@ -1,122 +1,187 @@
 # Alert rules for Prometheus. Load them with `rule_files`, and check changes with `promtool check rules`.
 #
-# Each alert is about one node (label instance) or one tenant, unless its expression aggregates them.
+# Scrape each cluster as a job of its own. Every alert has the labels job and cluster_name, and an alert about one node
+# also has the label member, which is the node's name in `lattice status`.
 # runbook_url is relative to the installation directory. Prefix it with the address at which you publish the manual.
 groups:
   - name: lattice
     rules:
+      # These two series are 1, and give the alerts their names. Nodes of 0.5.0 and earlier are named by job and instance.
+      - record: lattice:cluster
+        expr: |
+          topk by (job) (1, group by (job, cluster_name) (lattice_node_info))
+            or on (job)
+          label_replace(group by (job) (lattice_adapter_etcd_requests_total), "cluster_name", "$1", "job", "(.*)")
+
+      - record: lattice:node
+        expr: |
+          (
+            group by (job, instance, member) (lattice_node_info)
+              or on (job, instance)
+            label_replace(group by (job, instance) (lattice_adapter_etcd_requests_total), "member", "$1", "instance", "(.*)")
+          ) * on (job) group_left (cluster_name) lattice:cluster
+
+      - alert: LatticeClusterDown
+        expr: |
+          (max by (job) (up) == 0)
+            * on (job) group_left (cluster_name) topk by (job) (1, last_over_time(lattice:cluster[1d]))
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus reaches no node of {{ $labels.cluster_name }}"
+          description: "Either all nodes are down, or Prometheus is cut off from them. No other alert can fire meanwhile."
+          runbook_url: docs/troubleshooting.md#latticeclusterdown
+
+      # A group without a leader raises LatticeNoLeader instead.
       - alert: LatticeCannotLinearize
-        expr: lattice_lin_bound_can_linearize < 1
+        expr: |
+          (
+            lattice_lin_bound_can_linearize < 1
+              unless on (job) max by (job, group) (lattice_group_leader_elected) == 0
+          ) * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} cannot serve linearizable reads"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} cannot serve linearizable reads"
           description: >-
-            Clients receive UNAVAILABLE. Check that there is a leader (lattice_leader_elected) and that the cached
-            manifest is fresh (lattice_cp_cache_state).
+            Its clients receive UNAVAILABLE. Check that it reaches the leader (lattice_leader_elected) and that its
+            cached manifest is fresh (lattice_cp_cache_state).
           runbook_url: docs/troubleshooting.md#latticecannotlinearize
 
       - alert: LatticeControlPlaneCacheNotFresh
-        expr: lattice_cp_cache_state != 0
+        expr: |
+          (lattice_cp_cache_state != 0)
+            * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has not heard from the control plane"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has not heard from the control plane"
           description: >-
             The manifest is in state {{ $value }} (1: Cached, 2: Stale, 3: Expired). From state 2 on, linearizable reads
             are refused. In state 3, lease grants and administration are refused too.
           runbook_url: docs/troubleshooting.md#latticecontrolplanecachenotfresh
 
       - alert: LatticeManifestRefused
-        expr: lattice_cp_manifest_refused == 1
+        expr: |
+          (lattice_cp_manifest_refused == 1)
+            * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} refuses the control plane's manifest"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} refuses the control plane's manifest"
           description: >-
             The previous manifest stays in effect, but it ages until linearizable reads are refused. The log and
             `lattice cp show` report what is wrong.
           runbook_url: docs/troubleshooting.md#latticemanifestrefused
 
+      # Other codes are refusals that clients handle, as for an expired token. Calls that wait also end by their clients' choice.
       - alert: LatticeErrorRateHigh
         expr: |
-          sum by (instance) (rate(lattice_adapter_etcd_errors_total{code!="CANCELLED"}[5m]))
-            > 0.01 * sum by (instance) (rate(lattice_adapter_etcd_requests_total[5m]))
+          (
+            sum by (job, instance) (rate(lattice_adapter_etcd_errors_total{
+              code=~"UNAVAILABLE|INTERNAL|DATA_LOSS|DEADLINE_EXCEEDED",
+              operation!~"watch|lease_keep_alive|lock|campaign|observe|snapshot"}[2m]))
+            / sum by (job, instance) (rate(lattice_adapter_etcd_requests_total[2m])) > 0.01
+          ) * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "More than 1% of the requests to {{ $labels.instance }} fail"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} fails {{ $value | humanizePercentage }} of its calls"
           description: "lattice_adapter_etcd_errors_total shows the operation and the status code."
           runbook_url: docs/troubleshooting.md#latticeerrorratehigh
 
       - alert: LatticeRevisionStalled
         expr: |
-          sum by (job) (changes(lattice_kv_revision[10m])) == 0
-            and sum by (job) (rate(lattice_adapter_etcd_requests_total{operation="put"}[10m])) > 0
+          (
+            sum by (job) (changes(lattice_kv_revision[2m])) == 0
+              and sum by (job) (rate(lattice_adapter_etcd_errors_total{
+                code=~"UNAVAILABLE|INTERNAL|DATA_LOSS|DEADLINE_EXCEEDED|CANCELLED", operation="put"}[2m])) > 0
+          ) * on (job) group_left (cluster_name) lattice:cluster
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "No revision is changing although the cluster receives puts"
+          summary: "No revision of {{ $labels.cluster_name }} changes, and puts fail or time out"
           description: >-
-            The puts are refused or are not being applied. lattice_adapter_etcd_errors_total shows their status codes.
+            Nothing is written. lattice_adapter_etcd_errors_total shows the status codes of the puts.
           runbook_url: docs/troubleshooting.md#latticerevisionstalled
 
       - alert: LatticeNoLeader
-        expr: lattice_leader_elected == 0
+        expr: |
+          (max by (job, group) (lattice_group_leader_elected) == 0)
+            * on (job) group_left (cluster_name) lattice:cluster
         for: 10s
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} knows no leader"
+          summary: "Group {{ $labels.group }} of {{ $labels.cluster_name }} has no leader"
           description: >-
             Writes and linearizable reads wait and time out. A majority of the voters must be running and must reach
             each other on their Raft ports.
           runbook_url: docs/troubleshooting.md#latticenoleader
 
+      # Each node that has restarted explains one change. The half allows for the extrapolation of increase().
       - alert: LatticeLeaderChangesOften
-        expr: increase(lattice_group_leader_changes_total[15m]) > 3
+        expr: |
+          (
+            max by (job, group) (increase(lattice_group_leader_changes_total[15m]))
+              - on (job) group_left sum by (job) (changes(process_start_time_seconds[15m]) > bool 0) > 3.5
+          ) * on (job) group_left (cluster_name) lattice:cluster
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has seen more than three leader changes of {{ $labels.group }} in 15 minutes"
+          summary: "The leader of group {{ $labels.group }} of {{ $labels.cluster_name }} has changed more than three times in 15 minutes"
           description: >-
             Check for slow disks (lattice_wal_fsync_duration_seconds), long pauses (jvm_gc_collection_seconds) and
             packet loss.
           runbook_url: docs/troubleshooting.md#latticeleaderchangesoften
 
+      # The second part is for nodes of 0.5.0 and earlier, which know their peers only by member id.
       - alert: LatticeNodeDown
-        # The second part leaves out the members of a real etcd, which have the same metric.
-        expr: etcd_network_active_peers == 0 and on (instance) lattice_leader_elected
+        expr: |
+          (
+            max by (job, member) (lattice_peer_responds) == 0
+              or (
+                label_replace(max by (job, Remote) (etcd_network_active_peers) == 0, "member", "$1", "Remote", "(.*)")
+                  unless on (job) lattice_peer_responds
+              )
+          ) * on (job) group_left (cluster_name) lattice:cluster
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} gets no response from the member {{ $labels.Remote }}"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} does not respond to any other node"
           description: "That node is down or cut off. One more failure may cost the majority."
           runbook_url: docs/troubleshooting.md#latticenodedown
 
       - alert: LatticeReplicaLags
-        expr: lattice_replication_lag_entries > 10000
+        expr: |
+          (
+            label_replace(max by (job, peer) (lattice_replication_lag_entries) > 10000, "member", "$1", "peer", "(.*)")
+              unless on (job, member) max by (job, member) (lattice_peer_responds) == 0
+          ) * on (job) group_left (cluster_name) lattice:cluster
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.peer }} is {{ $value }} log entries behind"
-          description: "The node is down, cut off or too slow. One more failure may cost the majority."
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} is {{ $value }} log entries behind"
+          description: "The node runs, but is too slow or is still catching up. One more failure may cost the majority."
           runbook_url: docs/troubleshooting.md#latticereplicalags
 
       - alert: LatticeNodeSick
-        expr: avg_over_time(lattice_node_sick{cause!="damaged"}[5m]) > 0.2
+        expr: |
+          (avg_over_time(lattice_node_sick{cause!="damaged"}[5m]) > 0.2)
+            * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is much worse than its peers ({{ $labels.cause }})"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} is much worse than its peers ({{ $labels.cause }})"
           description: >-
             The node gives up leadership and relays its clients where that helps (lattice_node_sick_groups). If another
             node fails, all writes depend on this one. `lattice status` shows the measurements.
@@ -124,55 +189,65 @@ groups:
 
       - alert: LatticeSyncSlow
         expr: |
-          histogram_quantile(0.99, sum by (instance, le) (rate(lattice_wal_fsync_duration_seconds_bucket[5m]))) > 0.5
+          (
+            histogram_quantile(0.99, sum by (job, instance, le) (rate(lattice_wal_fsync_duration_seconds_bucket[5m]))) > 0.5
+          ) * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "1% of the Raft log's fsyncs on {{ $labels.instance }} take more than {{ $value }} s"
+          summary: "1% of the Raft log's fsyncs on node {{ $labels.member }} of {{ $labels.cluster_name }} take more than {{ $value | humanizeDuration }}"
           description: >-
             Every write waits for an fsync on a majority of the voters. The volume of paths.wal_dir is too slow or too
             busy.
           runbook_url: docs/troubleshooting.md#latticesyncslow
 
       - alert: LatticeStoreDamaged
-        expr: max by (job, member) (lattice_damaged_stores) > 0
+        expr: |
+          (max by (job, member) (lattice_damaged_stores) > 0)
+            * on (job) group_left (cluster_name) lattice:cluster
         labels:
           severity: critical
         annotations:
-          summary: "A file in the store of {{ $labels.member }} is damaged"
+          summary: "A file in the store of node {{ $labels.member }} of {{ $labels.cluster_name }} is damaged"
           description: >-
             The member has stopped leading and serving, and the other members keep taking writes. It normally repairs
             itself, which ends this alert. `lattice status` names the file, and shows the progress or why there is none.
           runbook_url: docs/troubleshooting.md#latticestoredamaged
 
       - alert: LatticeDiskFailing
-        expr: max by (job, member) (lattice_stores_damaged_again) > 0
+        expr: |
+          (max by (job, member) (lattice_stores_damaged_again) > 0)
+            * on (job) group_left (cluster_name) lattice:cluster
         labels:
           severity: critical
         annotations:
-          summary: "The store of {{ $labels.member }} is damaged again within a day of its repair"
+          summary: "The store of node {{ $labels.member }} of {{ $labels.cluster_name }} is damaged again within a day of its repair"
           description: >-
             The member does not repair itself again, and may exit. Replace its disk (docs/replace-a-disk.md).
           runbook_url: docs/troubleshooting.md#latticediskfailing
 
       - alert: LatticeMemberCorrupt
-        expr: max by (job, tenant) (lattice_alarms{alarm="CORRUPT"}) > 0
+        expr: |
+          (max by (job, tenant) (lattice_alarms{alarm="CORRUPT"}) > 0)
+            * on (job) group_left (cluster_name) lattice:cluster
         labels:
           severity: critical
         annotations:
-          summary: "A member's data for tenant {{ $labels.tenant }} differs from that of the majority"
+          summary: "A member's data for tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} differs from that of the majority"
           description: >-
             The tenant's writes fail. `etcdctl alarm list` names the member. Replace its data first, and then run
             `etcdctl alarm disarm`.
           runbook_url: docs/troubleshooting.md#latticemembercorrupt
 
       - alert: LatticeNoSpace
-        expr: max by (job, tenant) (lattice_alarms{alarm="NOSPACE"}) > 0
+        expr: |
+          (max by (job, tenant) (lattice_alarms{alarm="NOSPACE"}) > 0)
+            * on (job) group_left (cluster_name) lattice:cluster
         labels:
           severity: critical
         annotations:
-          summary: "Tenant {{ $labels.tenant }} has exceeded its storage quota"
+          summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} has exceeded its storage quota"
           description: >-
             The tenant's writes fail. Delete keys, compact and defragment, and then run `etcdctl alarm disarm`.
           runbook_url: docs/troubleshooting.md#latticenospace
@@ -185,12 +260,12 @@ groups:
             lattice_backup_lag_seconds > lattice_backup_interval_seconds + 60
               and lattice_backup_base_timestamp_seconds > 0
               unless on (job, instance) max_over_time(lattice_lin_bound_can_linearize[1m]) == 0
-          )
+          ) * on (job) group_left (cluster_name) lattice:cluster
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "The backup of tenant {{ $labels.tenant }} is {{ $value | humanizeDuration }} behind"
+          summary: "The backup of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} is {{ $value | humanizeDuration }} behind"
           description: >-
             Losing the cluster now would lose the changes of that time. `lattice backup status` shows the last failure.
           runbook_url: docs/troubleshooting.md#latticebackuplags
@@ -200,25 +275,27 @@ groups:
           max by (job, tenant) (
             lattice_backup_failing == 1
               unless on (job, instance) max_over_time(lattice_lin_bound_can_linearize[1m]) == 0
-          )
+          ) * on (job) group_left (cluster_name) lattice:cluster
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "Attempts to back up tenant {{ $labels.tenant }} fail"
+          summary: "Attempts to back up tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} fail"
           description: "The leader cannot write a segment or a base. `lattice backup status` shows the reason."
           runbook_url: docs/troubleshooting.md#latticebackupfailing
 
       - alert: LatticeBackupNotConfigured
         expr: |
-          count by (job, instance) (lattice_kv_revision unless on (job, instance, tenant) lattice_backup_arriving)
-            unless on (job, instance) lattice_backup_interval_seconds
-            and on (job) lattice_backup_interval_seconds
+          (
+            count by (job, instance) (lattice_kv_revision unless on (job, instance, tenant) lattice_backup_arriving)
+              unless on (job, instance) lattice_backup_interval_seconds
+              and on (job) lattice_backup_interval_seconds
+          ) * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.instance }} has no backup.to"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has no backup.to"
           description: "Other nodes have one. This node's tenants are not backed up while it leads their group."
           runbook_url: docs/troubleshooting.md#latticebackupnotconfigured
 
@@ -228,12 +305,12 @@ groups:
           min by (job, tenant) (
             lattice_backup_restorable == 0
               unless on (job, instance) max_over_time(lattice_lin_bound_can_linearize[1m]) == 0
-          )
+          ) * on (job) group_left (cluster_name) lattice:cluster
         for: 1h
         labels:
           severity: critical
         annotations:
-          summary: "The newest revisions of tenant {{ $labels.tenant }} cannot be restored"
+          summary: "The newest revisions of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} cannot be restored"
           description: >-
             The backup has had no usable base for an hour. `lattice backup status` shows whether it fails, or waits for
             the upgrade of a member.
@@ -241,11 +318,12 @@ groups:
 
       - alert: LatticeBackupGap
         expr: |
-          time() - max by (job, tenant) (lattice_backup_gap_timestamp_seconds > 0) < 3600
+          (time() - max by (job, tenant) (lattice_backup_gap_timestamp_seconds > 0) < 3600)
+            * on (job) group_left (cluster_name) lattice:cluster
         labels:
           severity: warning
         annotations:
-          summary: "The backup of tenant {{ $labels.tenant }} has a gap"
+          summary: "The backup of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} has a gap"
           description: >-
             Compacted history was dropped {{ $value | humanizeDuration }} ago, before it was backed up. The revisions
             from there to the next base cannot be restored.
@@ -255,77 +333,90 @@ groups:
       # the limit above that timer's interval.
       - alert: LatticeStandbyStalled
         expr: |
-          time() - max by (job, tenant) (lattice_backup_arriving_progress_timestamp_seconds) > 300
+          (time() - max by (job, tenant) (lattice_backup_arriving_progress_timestamp_seconds) > 300)
+            * on (job) group_left (cluster_name) lattice:cluster
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "The standby or restore of tenant {{ $labels.tenant }} has stopped"
+          summary: "The standby or restore of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} has stopped"
           description: >-
             For {{ $value | humanizeDuration }}, it has neither imported anything nor been found up to date. Promoting
             it now would lose the changes of that time.
           runbook_url: docs/troubleshooting.md#latticestandbystalled
 
       - alert: LatticeAdoptionFailing
-        expr: min by (job, tenant) (lattice_adoption_failing) == 1
+        expr: |
+          (min by (job, tenant) (lattice_adoption_failing) == 1)
+            * on (job) group_left (cluster_name) lattice:cluster
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "Tenant {{ $labels.tenant }} is not known to equal the etcd that it follows"
+          summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} is not known to equal the etcd that it follows"
           description: >-
             Following has stopped or lags, the hashes differ, or etcd has an alarm. The tenant's backup may lack etcd's
             changes.
           runbook_url: docs/troubleshooting.md#latticeadoptionfailing
 
       - alert: LatticeTenantThrottled
-        expr: sum by (job, tenant) (rate(lattice_quota_throttled_total[5m])) > 0
+        expr: |
+          (sum by (job, tenant) (rate(lattice_quota_throttled_total[5m])) > 0)
+            * on (job) group_left (cluster_name) lattice:cluster
         for: 15m
         labels:
           severity: info
         annotations:
-          summary: "Tenant {{ $labels.tenant }} exceeds its rate quota"
+          summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} exceeds its rate quota"
           description: "{{ $value }} requests per second are refused with RESOURCE_EXHAUSTED."
           runbook_url: docs/troubleshooting.md#latticetenantthrottled
 
       - alert: LatticeStaleRouting
-        expr: sum by (job) (rate(lattice_dirty_epoch_total[5m])) > 1
+        expr: |
+          (sum by (job) (rate(lattice_dirty_epoch_total[5m])) > 1)
+            * on (job) group_left (cluster_name) lattice:cluster
         for: 10m
         labels:
           severity: info
         annotations:
-          summary: "Clients send an outdated routing epoch"
+          summary: "Clients of {{ $labels.cluster_name }} send an outdated routing epoch"
           description: >-
             {{ $value }} requests per second are refused with FAILED_PRECONDITION. Clients must use the tenant's current
             routing epoch.
           runbook_url: docs/troubleshooting.md#latticestalerouting
 
       - alert: LatticeFileDescriptorsLow
-        expr: process_open_fds / process_max_fds > 0.8 and lattice_drain_state == 0
+        expr: |
+          (process_open_fds / process_max_fds > 0.8 and lattice_drain_state == 0)
+            * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has nearly used up its file descriptors"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has nearly used up its file descriptors"
           description: "Raise LimitNOFILE, or lower listeners.grpc.max_connections."
           runbook_url: docs/troubleshooting.md#latticefiledescriptorslow
 
       # The 21 days are the default of telemetry.certificate_warning_days. Lower both for short-lived certificates.
       - alert: LatticeCertificateExpires
-        expr: lattice_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        expr: |
+          (lattice_certificate_expiry_timestamp_seconds - time() < 21 * 86400)
+            * on (job, instance) group_left (cluster_name, member) lattice:node
         labels:
           severity: warning
         annotations:
-          summary: "A {{ $labels.kind }} certificate at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "A {{ $labels.kind }} certificate on node {{ $labels.member }} of {{ $labels.cluster_name }} expires in {{ $value | humanizeDuration }}"
           description: "New connections will fail from then on. `lattice status` names the certificate."
           runbook_url: docs/troubleshooting.md#latticecertificateexpires
 
       - alert: LatticeDiskSpaceLow
-        expr: lattice_disk_free_bytes < clamp_min(0.1 * lattice_disk_size_bytes, 16 * 1024 * 1024)
+        expr: |
+          (lattice_disk_free_bytes < clamp_min(0.1 * lattice_disk_size_bytes, 16 * 1024 * 1024))
+            * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "The disk of paths.{{ $labels.directory }} on {{ $labels.instance }} is nearly full"
+          summary: "The disk of paths.{{ $labels.directory }} on node {{ $labels.member }} of {{ $labels.cluster_name }} is nearly full"
           description: "A node stops when its disk is full."
           runbook_url: docs/troubleshooting.md#latticediskspacelow

@@ -159,6 +159,10 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
+# A ConfigMap with the dashboard, for Grafana's sidecar. Without labels, it gets grafana_dashboard: "1".
+grafanaDashboard:
+  enabled: false
+  labels: {}
 
 # The pods run as the image's user. Set the three ids to null where the platform assigns them.
 podSecurityContext:

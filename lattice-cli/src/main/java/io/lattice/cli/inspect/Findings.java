@@ -91,6 +91,7 @@ final class Findings {
                         .toList();
         if (refusals.isEmpty()) {
             findings.problem(
+                    "LatticeClusterDown",
                     "No endpoint responds.",
                     "Check --endpoints and the certificates. A node that has started without a majority opens its port only once it finds one.");
         } else if (refusals.stream().anyMatch(reason -> reason.contains("too many requests"))) {

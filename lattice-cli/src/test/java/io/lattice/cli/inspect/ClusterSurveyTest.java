@@ -157,7 +157,9 @@ final class ClusterSurveyTest {
                         .map(rule -> rule.group(1))
                         .toList();
 
-        List<ClusterView> views = states.stream().map(ClusterSurveyTest::view).toList();
+        List<ClusterView> views =
+                new ArrayList<>(states.stream().map(ClusterSurveyTest::view).toList());
+        views.add(new ClusterSurvey(List.of()).view());
 
         assertThat(view(_ -> {}).getVerdict()).isEqualTo("The cluster is healthy.");
         assertThat(views)

@@ -33,14 +33,16 @@ public final class TenantMeter {
 
     private final @Nullable Bucket diagnoses;
     private final QuotaPolicy quota;
+    private final LongAdder calls;
     private final LongAdder throttled;
 
     TenantMeter(QuotaPolicy quota) {
-        this(quota, new LongAdder());
+        this(quota, new LongAdder(), new LongAdder());
     }
 
-    private TenantMeter(QuotaPolicy quota, LongAdder throttled) {
+    private TenantMeter(QuotaPolicy quota, LongAdder calls, LongAdder throttled) {
         this.quota = quota;
+        this.calls = calls;
         this.throttled = throttled;
         this.requests = bucket(quota.requestsPerSecond());
         this.bytes = bucket(quota.bytesPerSecond());
@@ -51,7 +53,7 @@ public final class TenantMeter {
     /// Returns the meter for a policy: this one if the policy is unchanged, otherwise a meter with
     /// full buckets that keeps the count of throttled requests.
     TenantMeter by(QuotaPolicy policy) {
-        return policy.equals(quota) ? this : new TenantMeter(policy, throttled);
+        return policy.equals(quota) ? this : new TenantMeter(policy, calls, throttled);
     }
 
     private static @Nullable Bucket bucket(long perSecond) {
@@ -70,6 +72,7 @@ public final class TenantMeter {
     /// @return 0 if the request is admitted, otherwise the nanoseconds until the tenant is within
     ///     its quota again
     long admit(int size) {
+        calls.increment();
         if (bytes != null && bytes.getAvailableTokens() < 1) {
             throttled.increment();
             return Math.max(1, bytes.estimateAbilityToConsume(1).getNanosToWaitForRefill());
@@ -145,5 +148,10 @@ public final class TenantMeter {
     /// Returns the number of requests throttled since the node started.
     public long throttled() {
         return throttled.sum();
+    }
+
+    /// Returns how many calls this node has checked against the quota, with those that it refused.
+    public long calls() {
+        return calls.sum();
     }
 }

@@ -54,7 +54,6 @@ final class LoadTable {
 
         synchronized void addRefusal() {
             addRequest(0);
-            addError();
             row.setRefused(row.getRefused() + 1);
         }
 

@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -13,6 +14,8 @@ import io.grpc.Status;
 import io.lattice.gateway.admission.RefusedMessage;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
+import io.lattice.gateway.methods.MethodTrait;
+import io.lattice.gateway.methods.ServerFailures;
 import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.watch.WatchFrame;
@@ -32,10 +35,11 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     private final LoadMeter meter;
     private final String tenant = Tenant.current().name();
+    private final @Nullable Deadline deadline = Context.current().getDeadline();
     private final long beganNanos;
 
     /// The size of a single request that was not counted yet.
-    private final AtomicInteger pendingBytes = new AtomicInteger(NOT_PENDING);
+    private final AtomicInteger pendingBytes;
 
     private volatile String user = "";
     private volatile @Nullable ByteString prefix;
@@ -43,6 +47,12 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     MeteredCall(ServerCall<Q, A> call, LoadMeter meter) {
         super(call);
         this.meter = meter;
+        // A call that fails before its request has arrived counts too.
+        this.pendingBytes =
+                new AtomicInteger(
+                        call.getMethodDescriptor().getType().clientSendsOneMessage()
+                                ? 0
+                                : NOT_PENDING);
         this.beganNanos = meter.nanos();
     }
 
@@ -107,13 +117,19 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     @Override
     public void close(Status status, Metadata trailers) {
         LoadTable.Sums row = row();
-        if (row != null && !status.isOk()) {
-            row.addError();
-        }
+        countFailure(row, status.getCode());
         if (row != null && !TenantFence.isLasting(getMethodDescriptor())) {
             row.addTime(meter.nanos() - beganNanos);
         }
         super.close(status, trailers);
+    }
+
+    private void countFailure(LoadTable.@Nullable Sums row, Status.Code code) {
+        if (row != null
+                && ServerFailures.include(
+                        code, MethodTrait.UNTIMED.appliesTo(getMethodDescriptor()))) {
+            row.addError();
+        }
     }
 
     private static int bytes(Object message) {
@@ -149,10 +165,8 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         @Override
         public void onCancel() {
             if (pendingBytes.get() != NOT_PENDING) {
-                LoadTable.Sums row = row();
-                if (row != null) {
-                    row.addError();
-                }
+                boolean late = deadline != null && deadline.isExpired();
+                countFailure(row(), late ? Status.Code.DEADLINE_EXCEEDED : Status.Code.CANCELLED);
             }
             super.onCancel();
         }

@@ -71,7 +71,8 @@ final class AlertsAndBoard {
                             .group(1)
                             .replace("\\\"", "\"")
                             .replace("$__rate_interval", "1m")
-                            .replace("$job", "lattice"));
+                            .replace("$job", "lattice")
+                            .replace("$tenant", ".*"));
         }
         return expressions;
     }

@@ -2,6 +2,8 @@ package io.lattice.it.telemetry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
+import io.lattice.gateway.methods.ServerFailures;
 import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Tools;
@@ -10,9 +12,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Prometheus' own checker reads the alert rules and the board's expressions.
 @Tag(Needs.PROMTOOL)
@@ -54,8 +61,10 @@ class PromtoolTest {
                     - {series: 'lattice_kv_revision{job="well",tenant="idle"}', values: 5+0x30}
                     - {series: 'lattice_kv_revision{job="well",tenant="busy"}', values: 5+9x30}
                     - {series: 'lattice_kv_revision{job="stuck",tenant="busy"}', values: 5+0x30}
-                    - {series: 'lattice_adapter_etcd_requests_total{job="well",operation="put"}', values: 0+9x30}
-                    - {series: 'lattice_adapter_etcd_requests_total{job="stuck",operation="put"}', values: 0+9x30}
+                    - {series: 'lattice_kv_revision{job="refusing",tenant="busy"}', values: 5+0x30}
+                    - {series: 'lattice_adapter_etcd_errors_total{job="well",operation="put",code="UNAVAILABLE"}', values: 0+9x30}
+                    - {series: 'lattice_adapter_etcd_errors_total{job="stuck",operation="put",code="CANCELLED"}', values: 0+9x30}
+                    - {series: 'lattice_adapter_etcd_errors_total{job="refusing",operation="put",code="NOT_FOUND"}', values: 0+9x30}
                   promql_expr_test:
                     - expr: count by (job) (ALERTS{alertname="LatticeRevisionStalled",alertstate="firing"})
                       eval_time: 25m
@@ -126,15 +135,15 @@ class PromtoolTest {
     }
 
     @Test
-    void aNodeThatStaysDownIsReportedButNotARestartOrAMemberOfEtcd() throws IOException {
+    void anOlderNodeThatStaysDownIsReportedButNotARestartOrAMemberOfEtcd() throws IOException {
         assertRules(
                 """
                 - interval: 1m
                   input_series:
-                    - {series: 'lattice_leader_elected{instance="n1"}', values: 1x10}
+                    - {series: 'lattice_adapter_etcd_requests_total{instance="n1"}', values: 1x10}
                     - {series: 'etcd_network_active_peers{instance="n1",Remote="down"}', values: 1 0x9}
                     - {series: 'etcd_network_active_peers{instance="n1",Remote="restarted"}', values: 1x5 0x2 1x1}
-                    - {series: 'etcd_network_active_peers{instance="etcd",Remote="foreign"}', values: 0x10}
+                    - {series: 'etcd_network_active_peers{job="etcd",instance="etcd",Remote="foreign"}', values: 0x10}
                   promql_expr_test:
                     - expr: count by (Remote) (ALERTS{alertname="LatticeNodeDown",alertstate="firing"})
                       eval_time: 8m
@@ -194,13 +203,148 @@ class PromtoolTest {
                 """);
     }
 
+    @Test
+    void oneDeadNodeRaisesOneAlertThatNamesItAndItsCluster() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_peer_responds{job="a",instance="n1",member="n2"}', values: 1x10}
+                    - {series: 'lattice_peer_responds{job="a",instance="n1",member="n3"}', values: 1 0x9}
+                    - {series: 'lattice_peer_responds{job="a",instance="n2",member="n3"}', values: 1 0x9}
+                    - {series: 'etcd_network_active_peers{job="a",instance="n1",Remote="4d63"}', values: 1 0x9}
+                    - {series: 'lattice_replication_lag_entries{job="a",instance="n1",peer="n3"}', values: 0+50000x10}
+                    - {series: 'lattice_peer_responds{job="b",instance="n1",member="n3"}', values: 1x10}
+                  promql_expr_test:
+                    - expr: count by (alertname, job, cluster_name, member) (ALERTS)
+                      eval_time: 8m
+                      exp_samples: [{labels: '{alertname="LatticeNodeDown",job="a",cluster_name="kv",member="n3"}', value: 1}]
+                """);
+    }
+
+    @Test
+    void aLostMajorityIsReportedOnceForItsGroup() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_group_leader_elected{job="a",instance="n1",group="g1"}', values: 0x10}
+                    - {series: 'lattice_group_leader_elected{job="a",instance="n2",group="g1"}', values: 0x10}
+                    - {series: 'lattice_lin_bound_can_linearize{job="a",instance="n1"}', values: 0x10}
+                    - {series: 'lattice_group_leader_elected{job="b",instance="n1",group="g1"}', values: 0x10}
+                    - {series: 'lattice_group_leader_elected{job="b",instance="n2",group="g1"}', values: 1x10}
+                    - {series: 'lattice_lin_bound_can_linearize{job="b",instance="n1"}', values: 0x10}
+                  promql_expr_test:
+                    - expr: count by (alertname, job, member) (ALERTS)
+                      eval_time: 5m
+                      exp_samples:
+                        - {labels: '{alertname="LatticeNoLeader",job="a"}', value: 1}
+                        - {labels: '{alertname="LatticeCannotLinearize",job="b",member="n1"}', value: 1}
+                """);
+    }
+
+    @Test
+    void aClusterWithoutAnyReachableNodeIsReportedButNotAnotherJob() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_adapter_etcd_requests_total{job="gone",instance="n1"}', values: 1 1 stale}
+                    - {series: 'up{job="gone",instance="n1"}', values: 1 1 0x30}
+                    - {series: 'up{job="web",instance="n1"}', values: 1 1 0x30}
+                  promql_expr_test:
+                    - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+                      eval_time: 30m
+                      exp_samples: [{labels: '{alertname="LatticeClusterDown",job="gone"}', value: 1}]
+                """);
+    }
+
+    @Test
+    void restartsExplainLeaderChanges() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_group_leader_changes_total{job="rolling",instance="n1",group="g1"}', values: 0+1x4 4x5}
+                    - {series: 'process_start_time_seconds{job="rolling",instance="n2"}', values: 1 9x9}
+                    - {series: 'process_start_time_seconds{job="rolling",instance="n3"}', values: 1 1 9x8}
+                    - {series: 'lattice_group_leader_changes_total{job="flapping",instance="n1",group="g1"}', values: 0+1x4 4x5}
+                    - {series: 'process_start_time_seconds{job="flapping",instance="n1"}', values: 1x10}
+                  promql_expr_test:
+                    - expr: count by (alertname, job) (ALERTS)
+                      eval_time: 9m
+                      exp_samples: [{labels: '{alertname="LatticeLeaderChangesOften",job="flapping"}', value: 1}]
+                """);
+    }
+
+    /// A busy cluster with the same names stands beside each case.
+    @ParameterizedTest
+    @EnumSource(Status.Code.class)
+    void theRuleAndTheNodeAgreeOnWhatIsAnError(Status.Code code) throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_adapter_etcd_requests_total{job="a",instance="n1",operation="range"}', values: 0+9x9}
+                    - {series: 'lattice_adapter_etcd_errors_total{job="a",instance="n1",operation="range",code="%1$s"}', values: 0+9x9}
+                    - {series: 'lattice_adapter_etcd_requests_total{job="b",instance="n1",operation="lock"}', values: 0+9999x9}
+                    - {series: 'lattice_adapter_etcd_errors_total{job="b",instance="n1",operation="lock",code="%1$s"}', values: 0+9999x9}
+                  promql_expr_test:
+                    - expr: count by (job, member) (ALERTS{alertname="LatticeErrorRateHigh",alertstate="firing"})
+                      eval_time: 8m
+                      exp_samples: [%2$s]
+                """
+                        .formatted(
+                                code,
+                                ServerFailures.include(code, false)
+                                        ? "{labels: '{job=\"a\",member=\"n1\"}', value: 1}"
+                                        : ""));
+    }
+
+    @Test
+    void everyAlertHasATileAndASectionOfTheManual() throws IOException {
+        List<String> alerts =
+                Pattern.compile("- alert: (\\w+)")
+                        .matcher(Files.readString(AlertsAndBoard.alerts()))
+                        .results()
+                        .map(rule -> rule.group(1))
+                        .toList();
+
+        assertThat(Files.readString(AlertsAndBoard.board())).contains(alerts);
+        assertThat(Files.readAllLines(Tools.root().resolve("docs/troubleshooting.md")))
+                .containsAll(alerts.stream().map("### "::concat).toList());
+    }
+
+    /// Gives each node that has one of Lattice's own series the series that names it.
+    private static String withNodes(String tests) {
+        String nodes =
+                Pattern.compile("'lattice_\\w+\\{(.*)}'")
+                        .matcher(tests)
+                        .results()
+                        .map(series ->
+                                "    - {series: 'lattice_node_info{job=\"%s\",instance=\"%s\",cluster_name=\"kv\",member=\"%<s\"}', values: 1x200}\n"
+                                        .formatted(
+                                                label(series.group(1), "job"),
+                                                label(series.group(1), "instance")))
+                        .distinct()
+                        .collect(Collectors.joining());
+        return tests.replace("  input_series:\n", "  input_series:\n" + nodes);
+    }
+
+    private static String label(String labels, String name) {
+        Matcher value = Pattern.compile("\\b" + name + "=\"(.*?)\"").matcher(labels);
+        return value.find() ? value.group(1) : "";
+    }
+
     /// Runs a list of promtool's test cases against the alert rules.
     private void assertRules(String tests) throws IOException {
         Path file =
                 Files.writeString(
                         directory.resolve("test.yml"),
                         "rule_files: ['%s']\ntests:\n%s"
-                                .formatted(AlertsAndBoard.alerts().toAbsolutePath(), tests));
+                                .formatted(
+                                        AlertsAndBoard.alerts().toAbsolutePath(),
+                                        withNodes(tests)));
 
         Command.Result tested =
                 Command.run(

@@ -479,7 +479,11 @@ final class NodeObserver implements AutoCloseable {
                 view.revision(tenant.keyspace()),
                 Math.max(0, view.compactRevision(tenant.keyspace())),
                 last == null ? 0 : last.keys(),
-                tenant.meter().throttled(),
+                new NodeSnapshot.TenantUsage(
+                        group.raft().store().keyspaceBytes(tenant.keyspace(), true),
+                        tenant.quota().storedBytes(),
+                        tenant.meter().calls(),
+                        tenant.meter().throttled()),
                 view.keyspaces().get(tenant.keyspace()).markedSecond(),
                 view.auth(tenant.keyspace()).revision(),
                 view.alarms(tenant.keyspace()),

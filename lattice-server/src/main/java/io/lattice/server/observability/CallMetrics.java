@@ -7,6 +7,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.lattice.gateway.methods.MethodTrait;
+import io.lattice.gateway.methods.ServerFailures;
 import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.PackedMessages;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
@@ -194,7 +195,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
     /// The call totals since startup, from which the status page computes rates.
     ///
-    /// @param errors the number of calls that ended with a status other than OK or CANCELLED
+    /// @param errors the number of calls that [the server failed][ServerFailures]
     public record Totals(long requests, long errors, long receivedBytes, long sentBytes) {}
 
     /// Returns the totals over all methods of the etcd API.
@@ -214,7 +215,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
             if (counted.test(method)) {
                 requests += method.started.sum();
                 for (Status.Code code : CODES) {
-                    if (code != Status.Code.OK && code != Status.Code.CANCELLED) {
+                    if (ServerFailures.include(code, method.waits)) {
                         errors += method.handled[code.value()].sum();
                     }
                 }

@@ -36,12 +36,14 @@ final class NodeCollector extends Collector {
         NodeSnapshot snapshot = node.get();
         MetricFamilies families = new MetricFamilies();
         gate(families, snapshot);
+        MemberMetrics.add(families, snapshot, instruments.peers().get());
         consensus(families, snapshot);
         groups(families, snapshot);
         sickness(families, snapshot);
         damage(families, snapshot);
         deadlines(families);
         tenants(families, snapshot);
+        usage(families, snapshot);
         new BackupMetrics(families).add(snapshot.tenants());
         AdoptionMetrics.add(families, snapshot.tenants());
         etcd.add(families, snapshot);
@@ -269,6 +271,39 @@ final class NodeCollector extends Collector {
         stores.forEach((node, count) -> family.add(count, node));
     }
 
+    private static void usage(MetricFamilies families, NodeSnapshot snapshot) {
+        MetricFamilies.Family stored =
+                families.labelled(
+                        "lattice_tenant_stored_bytes",
+                        Type.GAUGE,
+                        "Bytes that count against a tenant's storage quota.",
+                        "tenant");
+        MetricFamilies.Family quota =
+                families.labelled(
+                        "lattice_tenant_quota_bytes",
+                        Type.GAUGE,
+                        "A tenant's storage quota; 0: none.",
+                        "tenant");
+        MetricFamilies.Family calls =
+                families.labelled(
+                        "lattice_tenant_calls_total",
+                        Type.COUNTER,
+                        "Calls of a tenant that this node has served or refused.",
+                        "tenant");
+        MetricFamilies.Family throttled =
+                families.labelled(
+                        "lattice_quota_throttled_total",
+                        Type.COUNTER,
+                        "Calls refused since their tenant was over its quota.",
+                        "tenant");
+        for (Tenant tenant : snapshot.tenants()) {
+            stored.add(tenant.usage().storedBytes(), tenant.name());
+            quota.add(tenant.usage().quotaBytes(), tenant.name());
+            calls.add(tenant.usage().calls(), tenant.name());
+            throttled.add(tenant.usage().throttled(), tenant.name());
+        }
+    }
+
     private static void tenants(MetricFamilies families, NodeSnapshot snapshot) {
         families.gauge(
                 "lattice_tenants",
@@ -289,12 +324,6 @@ final class NodeCollector extends Collector {
                         Type.GAUGE,
                         "A tenant's keys, counted every 15 s; beyond 100,000 an estimate.",
                         "tenant");
-        MetricFamilies.Family throttled =
-                families.labelled(
-                        "lattice_quota_throttled_total",
-                        Type.COUNTER,
-                        "Calls refused since their tenant was over its quota.",
-                        "tenant");
         MetricFamilies.Family alarms =
                 families.labelled(
                         "lattice_alarms",
@@ -307,7 +336,6 @@ final class NodeCollector extends Collector {
             revision.add(tenant.revision(), tenant.name());
             floor.add(tenant.compactionFloor(), tenant.name());
             keys.add(tenant.keys(), tenant.name());
-            throttled.add(tenant.throttled(), tenant.name());
         }
         families.gauge(
                 "lattice_watch_active_streams",

@@ -198,12 +198,18 @@ public record NodeSnapshot(
             long quotaBytes,
             Operations operations) {}
 
+    /// What a tenant uses of this node.
+    ///
+    /// @param storedBytes the size that counts against the storage quota
+    /// @param quotaBytes the storage quota; 0 if there is none
+    /// @param calls the number of calls since startup
+    /// @param throttled those of them that the rate quota has refused
+    public record TenantUsage(long storedBytes, long quotaBytes, long calls, long throttled) {}
+
     /// The state of one tenant and its keyspace (its own set of keys and revisions).
     ///
     /// @param compactionFloor the compact revision; 0 before the first compaction
     /// @param keys the number of keys at the last count
-    /// @param throttled the number of calls rejected since startup because the tenant exceeded its
-    ///     quota
     /// @param authRevision the revision of its users and roles
     /// @param changedSecond when it was last written to, in seconds since 1970, or 0
     public record Tenant(
@@ -211,7 +217,7 @@ public record NodeSnapshot(
             long revision,
             long compactionFloor,
             long keys,
-            long throttled,
+            TenantUsage usage,
             long changedSecond,
             long authRevision,
             List<AlarmMember> activeAlarms,

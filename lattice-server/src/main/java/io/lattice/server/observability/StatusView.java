@@ -126,7 +126,7 @@ final class StatusView {
             object.put("revision", tenant.revision());
             object.put("compaction_floor", tenant.compactionFloor());
             object.put("keys", tenant.keys());
-            object.put("throttled_total", tenant.throttled());
+            object.put("throttled_total", tenant.usage().throttled());
             object.put("backup", backup(tenant.backup()));
             tenants.add(object);
         }

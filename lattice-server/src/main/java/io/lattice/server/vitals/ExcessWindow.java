@@ -42,9 +42,9 @@ final class ExcessWindow {
 
     private static Rule rule(Excess.Kind kind) {
         return switch (kind) {
-            case FAILED_CALLS -> new Rule(5, 5, ExcessWindow::exceedsOnePercent);
+            case FAILED_CALLS -> new Rule(2, 5, ExcessWindow::exceedsOnePercent);
             // The total includes the puts in flight.
-            case FAILED_PUTS -> new Rule(10, 10, seen -> 2 * seen.getCount() > seen.getTotal());
+            case FAILED_PUTS -> new Rule(2, 10, seen -> 2 * seen.getCount() > seen.getTotal());
             case STALE_ROUTING -> new Rule(5, 10, seen -> seen.getCount() > 0);
             case SLOW_FSYNCS -> new Rule(5, 10, ExcessWindow::exceedsOnePercent);
             case FSYNC_TIME ->

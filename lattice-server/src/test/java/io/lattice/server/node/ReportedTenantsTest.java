@@ -19,7 +19,7 @@ class ReportedTenantsTest {
                 1,
                 0,
                 0,
-                0,
+                new NodeSnapshot.TenantUsage(0, 0, 0, 0),
                 changedSecond,
                 1,
                 Collections.nCopies(

@@ -88,7 +88,7 @@ final class Snapshots {
                                 42,
                                 40,
                                 5,
-                                1,
+                                new NodeSnapshot.TenantUsage(2048, 4096, 8, 1),
                                 0,
                                 3,
                                 List.of(

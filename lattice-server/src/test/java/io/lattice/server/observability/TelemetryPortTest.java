@@ -112,7 +112,7 @@ class TelemetryPortTest {
         assertThat(metrics)
                 .doesNotContain("made.Up")
                 .doesNotContain("request_duration_seconds_count{operation=\"watch\"");
-        assertThat(calls.totals().errors()).isEqualTo(2);
+        assertThat(calls.totals().errors()).isEqualTo(1);
         assertThat(ended).contains("etcdserverpb.KV/Put OK", "made.Up/Name UNIMPLEMENTED");
     }
 

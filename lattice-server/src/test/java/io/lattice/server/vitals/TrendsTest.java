@@ -27,8 +27,8 @@ final class TrendsTest {
 
     @Test
     void aLastingFaultIsReportedForAsLongAsItsAlertFires() {
-        assertThat(isReported(400, 290)).isTrue();
-        assertThat(isReported(400, 305)).isFalse();
+        assertThat(isReported(400, 110)).isTrue();
+        assertThat(isReported(400, 125)).isFalse();
     }
 
     @Test

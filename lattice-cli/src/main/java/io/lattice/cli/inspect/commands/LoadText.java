@@ -29,7 +29,7 @@ final class LoadText {
                                         : String.join(", ", view.getNodesList())));
         if (total.getRefusedPerSecond() > 0) {
             lines.add(
-                    "A rate quota refuses %s calls/s. They count as errors."
+                    "A rate quota refuses %s calls/s."
                             .formatted(rate(total.getRefusedPerSecond())));
         }
         view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
