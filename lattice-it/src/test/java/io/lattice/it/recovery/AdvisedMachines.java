@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -283,6 +284,17 @@ final class AdvisedMachines implements AutoCloseable {
             }
         }
         assertThat(clusters).containsOnly(clusters.getFirst());
+    }
+
+    /// Returns a node whose log tells the operator to ask for advice there.
+    Optional<Integer> callingForAdvice() {
+        return services.keySet().stream()
+                .filter(node ->
+                        !runs(node)
+                                && services.get(node)
+                                        .logText()
+                                        .contains("Run `lattice recover` here"))
+                .findFirst();
     }
 
     String logTails() {

@@ -13,7 +13,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /// Does what `lattice recover` prints, until there is nothing to recover. It knows only the members' addresses, the
-/// service's variables, and which disks are intact.
+/// service's variables, which disks are intact, and what the logs of stopped nodes say.
 final class AdvisedOperator {
     private static final int CHOICES_MAX = 5;
     private static final String DONE = "There is nothing to recover";
@@ -28,7 +28,7 @@ final class AdvisedOperator {
     final List<String> followed = new ArrayList<>();
 
     private final AdvisedMachines machines;
-    private final int asked;
+    private int asked;
     private final Set<Integer> intact;
     private final Random random;
     private String variables = "";
@@ -64,6 +64,7 @@ final class AdvisedOperator {
                 "there is advice",
                 AdvisedMachines.LIMIT,
                 () -> {
+                    asked = machines.callingForAdvice().orElse(asked);
                     advice[0] =
                             machines.run(
                                             asked,
