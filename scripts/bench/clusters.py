@@ -290,7 +290,7 @@ def version_of(program):
     return " ".join(answer.stdout.split())
 
 
-def put(endpoint, key, value):
+def put(endpoint: str, key: str, value: str) -> None:
     """Puts one key to an etcd server by way of its JSON gateway."""
     body = json.dumps({name: base64.b64encode(text.encode()).decode() for name, text in (("key", key), ("value", value))})
     try:

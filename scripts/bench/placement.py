@@ -10,7 +10,7 @@ def tenants(groups):
     return ["default", *(f"t{number}" for number in range(2, groups + 1))]
 
 
-def documents(groups, nodes, ports):
+def documents(groups: int, nodes: tuple[str, ...], ports: list[int]) -> dict[str, str]:
     """A manifest as what the control plane holds, {key: value}: each group has all nodes and one tenant."""
     replicas = [{"nodeId": node, "raftAddress": f"127.0.0.1:{port + 1}", "clientUrls": [f"http://127.0.0.1:{port}"]}
                 for node, port in zip(nodes, ports)]
