@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -29,16 +30,27 @@ final class ConfigCheckCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "The configuration file.")
     private Path file = Path.of("");
 
+    @Option(
+            names = "--values-only",
+            description =
+                    "Check only that each key of the file exists and has a valid value. The files that it names need not exist.")
+    private boolean valuesOnly;
+
     ConfigCheckCommand(Map<String, String> environment) {
         this.environment = environment;
     }
 
     @Override
     public Integer call() {
+        PrintWriter out = spec.commandLine().getOut();
         try {
+            if (valuesOnly) {
+                ConfigLoader.checkValues(file);
+                out.println(file + ": all keys and values are valid");
+                return Main.DONE;
+            }
             LatticeConfig config = ConfigLoader.load(file, environment, Map.of());
             requireConsistent(config);
-            PrintWriter out = spec.commandLine().getOut();
             ConfigLoader.notices(config).forEach(notice -> out.println(file + ": note: " + notice));
             out.printf(
                     "%s: valid: node %s of cluster %s, %s, client port %s%n",

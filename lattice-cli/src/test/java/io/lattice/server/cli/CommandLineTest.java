@@ -156,6 +156,19 @@ class CommandLineTest {
         assertThat(err.toString()).contains(file + ":1: a: found", file + ":3: raft.b: found");
     }
 
+    @Test
+    void aCheckOfTheValuesNeedsNeitherFilesNorRequiredKeys() throws IOException {
+        Path file =
+                Files.writeString(
+                        directory.resolve("part.toml"), "backup.keyring_path = 'missing'\n");
+        assertThat(run("config", "check", "--values-only", file.toString())).isEqualTo(DONE);
+
+        Files.writeString(file, "limits.backend_quota_bytes = '8Gi'\nraft.self_repiar = true\n");
+        assertThat(run("config", "check", "--values-only", file.toString())).isEqualTo(MISUSED);
+        assertThat(err.toString())
+                .contains(":1: limits.backend_quota_bytes", ":2: raft.self_repiar");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

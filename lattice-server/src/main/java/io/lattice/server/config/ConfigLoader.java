@@ -84,9 +84,17 @@ public final class ConfigLoader {
     public static LatticeConfig load(
             Path file, Map<String, String> environment, Map<String, String> overrides)
             throws ConfigException {
-        String toml;
+        String toml = text(file);
+        Path directory = file.toAbsolutePath().normalize().getParent();
+        if (directory == null) {
+            throw new IllegalStateException("a file that could be read has no directory: " + file);
+        }
+        return load(toml, file.toString(), directory, environment, overrides);
+    }
+
+    private static String text(Path file) throws ConfigException {
         try {
-            toml = TextFiles.read(file, StandardCharsets.UTF_8);
+            return TextFiles.read(file, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new ConfigException(
                     List.of(
@@ -96,11 +104,18 @@ public final class ConfigLoader {
                                     unreadable(e),
                                     "a readable TOML file in UTF-8")));
         }
-        Path directory = file.toAbsolutePath().normalize().getParent();
-        if (directory == null) {
-            throw new IllegalStateException("a file that could be read has no directory: " + file);
+    }
+
+    /// Checks that each key of a file exists and has a valid value. It opens no other file, and does not check that the keys fit
+    /// together.
+    ///
+    /// @throws ConfigException if it finds problems; it lists all of them
+    public static void checkValues(Path file) throws ConfigException {
+        Settings settings = read(text(file), file.toString(), Path.of(""));
+        settings.checkValues();
+        if (!settings.problems().isEmpty()) {
+            throw new ConfigException(settings.problems());
         }
-        return load(toml, file.toString(), directory, environment, overrides);
     }
 
     /// Loads a configuration from TOML text.
@@ -115,6 +130,14 @@ public final class ConfigLoader {
             Map<String, String> environment,
             Map<String, String> overrides)
             throws ConfigException {
+        Settings settings = read(toml, name, directory);
+        Path workingDirectory = Path.of("").toAbsolutePath();
+        readEnvironment(settings, environment, workingDirectory);
+        readOverrides(settings, overrides, workingDirectory);
+        return new ConfigAssembler(settings).assemble();
+    }
+
+    private static Settings read(String toml, String name, Path directory) throws ConfigException {
         Settings settings = new Settings(new Place(0, name, 1, directory));
         TomlParseResult parsed = Toml.parse(toml);
         if (parsed.hasErrors()) {
@@ -128,10 +151,7 @@ public final class ConfigLoader {
             throw new ConfigException(settings.problems());
         }
         readTable(settings, parsed, "", name, directory);
-        Path workingDirectory = Path.of("").toAbsolutePath();
-        readEnvironment(settings, environment, workingDirectory);
-        readOverrides(settings, overrides, workingDirectory);
-        return new ConfigAssembler(settings).assemble();
+        return settings;
     }
 
     /// Returns warnings about a valid configuration, one sentence each, such as settings that are

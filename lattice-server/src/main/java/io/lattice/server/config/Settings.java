@@ -32,7 +32,7 @@ final class Settings {
         }
     }
 
-    private record Raw(Object toml, Place place) {}
+    private record Raw(ConfigKey<?> key, Object toml, Place place) {}
 
     private record Located(Place place, Problem problem) {}
 
@@ -52,7 +52,7 @@ final class Settings {
     }
 
     void put(ConfigKey<?> key, Object toml, Place place) {
-        raw.put(key.name(), new Raw(toml, place));
+        raw.put(key.name(), new Raw(key, toml, place));
     }
 
     void section(String name, Place place) {
@@ -98,6 +98,11 @@ final class Settings {
             return key.defaultValue();
         }
         return value;
+    }
+
+    /// Reports each value that is invalid for its key.
+    void checkValues() {
+        raw.values().forEach(given -> get(given.key()));
     }
 
     /// Returns the same as [#get(ConfigKey)], for a key that has a default.
