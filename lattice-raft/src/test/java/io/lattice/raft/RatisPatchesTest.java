@@ -208,7 +208,15 @@ class RatisPatchesTest {
 
             segment.write(entryOf(10));
             segment.flush();
-            assertThat(file.length()).isEqualTo(end + step);
+            assertThat(file.length())
+                    .as("one small entry among large ones")
+                    .isBetween(end, end + 100);
+
+            for (int i = 0; i < 20; i++) {
+                segment.write(entryOf(10));
+            }
+            segment.flush();
+            assertThat(file.length()).isBetween(end + step, end + step + 1_000);
         }
     }
 

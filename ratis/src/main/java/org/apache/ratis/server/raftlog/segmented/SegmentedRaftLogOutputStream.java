@@ -31,9 +31,12 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     /// first filled it, and counts a whole folio as written when any of its bytes changes.
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(4 << 10).asReadOnlyBuffer();
 
-    /// An entry of this size extends the file by itself. Preallocation spares the fsync a change of
-    /// the file's size, which costs less than writing that many zeros.
-    private static final int UNPADDED_BYTES_MIN = 256 << 10;
+    /// While the recent entries have this size on average, each extends the file by itself. Preallocation spares
+    /// the fsync a change of the file's size, but writes every byte twice.
+    private static final int UNPADDED_BYTES_MIN = 16 << 10;
+
+    /// The average gives the newest entry this share, as a divisor.
+    private static final int AVERAGED_ENTRIES = 8;
 
     private final String name;
     private final BufferedWriteChannel out;
@@ -42,6 +45,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     private final long preallocatedBytes;
     private final CRC32C checksum = new CRC32C();
     private final OutputStream pieces = new Pieces();
+    private int averageBytes;
 
     /// Opens a segment file.
     ///
@@ -71,6 +75,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     /// Writes an entry as its length (a varint), its bytes, and a CRC-32C of both.
     public void write(LogEntryProto entry) throws IOException {
         int length = entry.getSerializedSize();
+        averageBytes += (length - averageBytes) / AVERAGED_ENTRIES;
         out.preallocateIfNecessary(
                 (long) CodedOutputStream.computeUInt32SizeNoTag(length) + length + Integer.BYTES,
                 this::grow);
@@ -80,7 +85,7 @@ public class SegmentedRaftLogOutputStream implements Closeable {
     }
 
     private long grow(FileChannel file, long neededBytes) throws IOException {
-        if (neededBytes >= UNPADDED_BYTES_MIN) {
+        if (Math.max(neededBytes, averageBytes) >= UNPADDED_BYTES_MIN) {
             return 0;
         }
         long size = file.size();
