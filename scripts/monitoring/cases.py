@@ -10,14 +10,15 @@ import os
 import re
 import resource
 import shutil
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator
 
 import clusters
 import placement
 from node_process import wait_until
 from release import LIMIT_SECONDS, NODES, Release, repeating
 
-Play = Callable[[Release], Iterator[None]]
+Steps = Generator[None, None, None]
+Play = Callable[[Release], Steps]
 VICTIM = 2
 
 
@@ -98,7 +99,7 @@ def damage(release: Release) -> None:
 
 
 @case("BackupNotRestorable BackupFailing")
-def no_first_base(release: Release) -> Iterator[None]:
+def no_first_base(release: Release) -> Steps:
     """The backup's share is unusable before the first base."""
     back_up(release)
     release.quiet = True
@@ -110,7 +111,7 @@ def no_first_base(release: Release) -> Iterator[None]:
 
 
 @case("BackupGap", "BackupFailing BackupLags BackupNotRestorable")
-def gap(release: Release) -> Iterator[None]:
+def gap(release: Release) -> Steps:
     """The history is compacted while the backup's share is away for longer than backup.hold_max."""
     back_up(release)
     release.variables["LATTICE_BACKUP_HOLD_MAX"] = "5s"
@@ -123,7 +124,7 @@ def gap(release: Release) -> Iterator[None]:
 
 
 @case("StandbyStalled")
-def standby_stops(release: Release) -> Iterator[None]:
+def standby_stops(release: Release) -> Steps:
     """`lattice backup follow` runs once, and then not again."""
     back_up(release)
     yield
@@ -136,7 +137,7 @@ def standby_stops(release: Release) -> Iterator[None]:
 
 
 @case("BackupFailing BackupLags")
-def share_is_away(release: Release) -> Iterator[None]:
+def share_is_away(release: Release) -> Steps:
     """The backup's share becomes unusable."""
     back_up(release)
     yield
@@ -147,7 +148,7 @@ def share_is_away(release: Release) -> Iterator[None]:
 
 
 @case("BackupNotConfigured")
-def node_without_backup(release: Release) -> Iterator[None]:
+def node_without_backup(release: Release) -> Steps:
     """One node is restarted without backup.to."""
     back_up(release)
     yield
@@ -159,7 +160,7 @@ def node_without_backup(release: Release) -> Iterator[None]:
 
 
 @case("NodeDown", "ClusterDown")
-def dead_node(release: Release) -> Iterator[None]:
+def dead_node(release: Release) -> Steps:
     """One node is killed."""
     yield
     release.kill(VICTIM)
@@ -168,7 +169,7 @@ def dead_node(release: Release) -> Iterator[None]:
 
 
 @case("NodeDown NoLeader ErrorRateHigh RevisionStalled", "ClusterDown CannotLinearize")
-def no_majority(release: Release) -> Iterator[None]:
+def no_majority(release: Release) -> Steps:
     """Two nodes are killed, and a client goes on writing."""
     yield
     release.kill(1, 2)
@@ -178,7 +179,7 @@ def no_majority(release: Release) -> Iterator[None]:
 
 
 @case("ClusterDown")
-def dead_cluster(release: Release) -> Iterator[None]:
+def dead_cluster(release: Release) -> Steps:
     """All nodes are killed."""
     yield
     release.kill(*NODES)
@@ -187,7 +188,7 @@ def dead_cluster(release: Release) -> Iterator[None]:
 
 
 @case("LeaderChangesOften")
-def restless_leadership(release: Release) -> Iterator[None]:
+def restless_leadership(release: Release) -> Steps:
     """The leadership is moved five times."""
     yield
     for node in (1, 2, 0, 1, 0):
@@ -196,7 +197,7 @@ def restless_leadership(release: Release) -> Iterator[None]:
 
 
 @case("NodeSick")
-def one_slow_disk(release: Release) -> Iterator[None]:
+def one_slow_disk(release: Release) -> Steps:
     """Each fsync of one node takes 200 ms."""
     yield
     release.delay_fsyncs(VICTIM, 200)
@@ -205,7 +206,7 @@ def one_slow_disk(release: Release) -> Iterator[None]:
 
 
 @case("SyncSlow", "NodeSick")
-def all_disks_slow(release: Release) -> Iterator[None]:
+def all_disks_slow(release: Release) -> Steps:
     """Each fsync of every node takes 600 ms."""
     yield
     for node in NODES:
@@ -216,7 +217,7 @@ def all_disks_slow(release: Release) -> Iterator[None]:
 
 
 @case("ReplicaLags NodeSick", "SyncSlow CannotLinearize")
-def lagging_node(release: Release) -> Iterator[None]:
+def lagging_node(release: Release) -> Steps:
     """Each fsync of one node takes 25 s, while a client writes as fast as it can."""
     yield
     release.delay_fsyncs(VICTIM, 25_000)
@@ -231,7 +232,7 @@ def lagging_node(release: Release) -> Iterator[None]:
 
 
 @case("StoreDamaged", "CannotLinearize")
-def damaged_store(release: Release) -> Iterator[None]:
+def damaged_store(release: Release) -> Steps:
     """A sector of a table is overwritten on a node without self-repair."""
     release.variables["LATTICE_RAFT_SELF_REPAIR"] = "false"
     yield
@@ -244,7 +245,7 @@ def damaged_store(release: Release) -> Iterator[None]:
 
 
 @case("DiskFailing StoreDamaged", "CannotLinearize")
-def damaged_twice(release: Release) -> Iterator[None]:
+def damaged_twice(release: Release) -> Steps:
     """A sector is overwritten, and another one after the repair."""
     yield
     fill(release, 20)
@@ -261,7 +262,7 @@ def damaged_twice(release: Release) -> Iterator[None]:
 
 
 @case("MemberCorrupt")
-def corrupt_alarm(release: Release) -> Iterator[None]:
+def corrupt_alarm(release: Release) -> Steps:
     """The alarm CORRUPT is raised through etcd's API."""
     release.quiet = True
     yield
@@ -272,7 +273,7 @@ def corrupt_alarm(release: Release) -> Iterator[None]:
 
 
 @case("NoSpace")
-def full_tenant(release: Release) -> Iterator[None]:
+def full_tenant(release: Release) -> Steps:
     """A client writes beyond a quota of 4 MB."""
     release.variables["LATTICE_LIMITS_BACKEND_QUOTA_BYTES"] = "4000000"
     yield
@@ -285,7 +286,7 @@ def full_tenant(release: Release) -> Iterator[None]:
 
 
 @case("TenantThrottled")
-def eager_client(release: Release) -> Iterator[None]:
+def eager_client(release: Release) -> Steps:
     """A client exceeds a quota of ten requests a second."""
     release.variables["LATTICE_TENANTS_DEFAULT_QPS_LIMIT"] = "10"
     yield
@@ -294,7 +295,7 @@ def eager_client(release: Release) -> Iterator[None]:
 
 
 @case("StaleRouting")
-def outdated_client(release: Release) -> Iterator[None]:
+def outdated_client(release: Release) -> Steps:
     """A client sends a wrong routing epoch three times a second."""
     yield
     with repeating(lambda: release.put(0, headers={"Grpc-Metadata-lattice-routing-epoch": "99"}), 0.3):
@@ -302,7 +303,7 @@ def outdated_client(release: Release) -> Iterator[None]:
 
 
 @case("FileDescriptorsLow")
-def few_descriptors(release: Release) -> Iterator[None]:
+def few_descriptors(release: Release) -> Steps:
     """A node's limit on open files is lowered to little more than it uses."""
     yield
     pid = release.nodes[VICTIM].pid()
@@ -313,20 +314,22 @@ def few_descriptors(release: Release) -> Iterator[None]:
 
 
 @case("CertificateExpires")
-def short_certificate(release: Release) -> Iterator[None]:
+def short_certificate(release: Release) -> Steps:
     """A node gets a certificate that is valid for ten days."""
     yield
     tls = release.folder / "tls"
     certificate = tls / f"n{VICTIM + 1}/server.crt"
     original = certificate.read_text()
-    certificate.write_text(release.run("openssl", "x509", "-in", certificate, "-days", "10", "-CA", tls / "ca.crt",
-                                       "-CAkey", tls / "ca.key"))
+    release.run("openssl", "x509", "-x509toreq", "-in", certificate, "-key", certificate.with_suffix(".key"),
+                "-copy_extensions", "copyall", "-out", tls / "request")
+    certificate.write_text(release.run("openssl", "x509", "-req", "-in", tls / "request", "-copy_extensions", "copyall",
+                                       "-days", "10", "-CA", tls / "ca.crt", "-CAkey", tls / "ca.key"))
     yield
     certificate.write_text(original)
 
 
 @case("DiskSpaceLow")
-def filling_disk(release: Release) -> Iterator[None]:
+def filling_disk(release: Release) -> Steps:
     """Another file fills the file system of a node's data to 92 %."""
     disk = release.home(VICTIM) / "disk"
     disk.mkdir()
@@ -341,7 +344,7 @@ def filling_disk(release: Release) -> Iterator[None]:
 
 
 @case("ControlPlaneCacheNotFresh CannotLinearize")
-def control_plane_is_away(release: Release) -> Iterator[None]:
+def control_plane_is_away(release: Release) -> Steps:
     """The control plane is frozen."""
     etcd = use_control_plane(release)
     release.variables |= {"LATTICE_CONTROL_PLANE_CACHE_TTL_SECONDS": "10",
@@ -353,7 +356,7 @@ def control_plane_is_away(release: Release) -> Iterator[None]:
 
 
 @case("ManifestRefused")
-def bad_manifest(release: Release) -> Iterator[None]:
+def bad_manifest(release: Release) -> Steps:
     """A document in the control plane is overwritten with text."""
     etcd = use_control_plane(release)
     yield
@@ -363,7 +366,7 @@ def bad_manifest(release: Release) -> Iterator[None]:
 
 
 @case("AdoptionFailing")
-def followed_etcd_is_away(release: Release) -> Iterator[None]:
+def followed_etcd_is_away(release: Release) -> Steps:
     """The etcd that a tenant follows is frozen."""
     etcd = start_etcd(release)
     clusters.put(etcd.endpoints[0], "key", "value")
