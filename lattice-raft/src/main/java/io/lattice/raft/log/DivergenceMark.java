@@ -23,7 +23,9 @@ public record DivergenceMark(Path logFolder) {
         FileTrees.sync(logFolder);
     }
 
-    /// @throws DirectoryException if the file exists
+    /// Refuses to open the group's log while the file exists.
+    ///
+    /// @throws DirectoryException if it does
     public void requireAbsent(String group) throws IOException {
         if (FileTrees.exists(file())) {
             throw new DirectoryException(explanation(group));
