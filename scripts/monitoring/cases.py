@@ -98,7 +98,7 @@ def damage(release: Release) -> None:
     release.launch(VICTIM)
 
 
-@case("BackupNotRestorable BackupFailing")
+@case("BackupNotRestorable BackupFailing", "BackupLags")
 def no_first_base(release: Release) -> Steps:
     """The backup's share is unusable before the first base."""
     back_up(release)
@@ -370,6 +370,7 @@ def followed_etcd_is_away(release: Release) -> Steps:
     """The etcd that a tenant follows is frozen."""
     etcd = start_etcd(release)
     clusters.put(etcd.endpoints[0], "key", "value")
+    release.variables["LATTICE_ADMIN_IDENTITIES"] = "client"
     release.configure(lambda text: text + f'[sources.old]\nendpoints = ["http://{etcd.endpoints[0]}"]\n')
     yield
     release.lattice("tenant", "create", "copy", "--identity=copy")

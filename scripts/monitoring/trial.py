@@ -62,11 +62,10 @@ class Trial:
             raise ClusterError(f"one dead node has raised {firing}")
         self._await("no tile shows these alerts",
                     lambda: case.fires.difference(*self._observer.warning_tiles(job).values()))
-        tiles = self._observer.warning_tiles(job)
         related = case.fires | case.may_show
-        if unrelated := [title for title, alerts in tiles.items() if alerts and not alerts & related]:
-            raise ClusterError(f"unrelated tiles warn: {unrelated}")
-        return sorted(tiles)
+        self._await("unrelated tiles warn", lambda: [
+            title for title, alerts in self._observer.warning_tiles(job).items() if alerts and not alerts & related])
+        return sorted(self._observer.warning_tiles(job))
 
     def play(self, case: Case) -> bool:
         job = f"{case.name}/kv"

@@ -160,7 +160,7 @@ class CommandLineTest {
     void aCheckOfTheValuesNeedsNeitherFilesNorRequiredKeys() throws IOException {
         Path file =
                 Files.writeString(
-                        directory.resolve("part.toml"), "backup.keyring_path = 'missing'\n");
+                        directory.resolve("part.toml"), "encryption.keyring_path = 'missing'\n");
         assertThat(run("config", "check", "--values-only", file.toString())).isEqualTo(DONE);
 
         Files.writeString(file, "limits.backend_quota_bytes = '8Gi'\nraft.self_repiar = true\n");
