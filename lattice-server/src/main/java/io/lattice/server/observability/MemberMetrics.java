@@ -1,7 +1,7 @@
 package io.lattice.server.observability;
 
 import io.lattice.raft.GroupHandle;
-import io.prometheus.client.Collector.Type;
+import io.prometheus.client.Collector;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,7 +14,7 @@ final class MemberMetrics {
         NodeSnapshot.Identity self = snapshot.identity();
         families.labelled(
                         "lattice_node_info",
-                        Type.GAUGE,
+                        Collector.Type.GAUGE,
                         "1. The labels name this node.",
                         "cluster_name",
                         "member",
@@ -33,7 +33,7 @@ final class MemberMetrics {
         MetricFamilies.Family responds =
                 families.labelled(
                         "lattice_peer_responds",
-                        Type.GAUGE,
+                        Collector.Type.GAUGE,
                         "1: the other node responds to this one.",
                         "member");
         responding.forEach((node, active) -> responds.add(active ? 1 : 0, node));
@@ -42,7 +42,7 @@ final class MemberMetrics {
         MetricFamilies.Family spare =
                 families.labelled(
                         "lattice_group_spare_voters",
-                        Type.GAUGE,
+                        Collector.Type.GAUGE,
                         "How many more voters may fail before the group has no majority, as this node sees it.",
                         "group");
         for (NodeSnapshot.Group group : snapshot.groups()) {
