@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.lattice.it.Needs;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.Tools;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -209,7 +211,12 @@ class TakeoverTest {
 
         for (int member = 0; member < 3; member++) {
             assertThat(value(member)).isEqualTo("acknowledged");
-            assertThat(members.await(member, "member", "list")).isEqualTo(list);
+            int asked = member;
+            // n2 is a learner until it has fetched the data.
+            Await.until(
+                    "three voters with their former ids",
+                    Duration.ofMinutes(1),
+                    () -> members.await(asked, "member", "list").equals(list));
             JsonObject after = members.header(member);
             assertThat(after.get("cluster_id")).isEqualTo(before.get("cluster_id"));
             assertThat(after.get("raft_term").getAsLong())

@@ -189,7 +189,8 @@ class ConnectionsTest {
             try {
                 await(options + " top --seconds=2", "A rate quota refuses");
                 assertThat(await(options + " status", "the rate quota of tenant default refused"))
-                        .contains("calls to node n1 failed");
+                        .as("a refusal by a quota is not a failure of the server")
+                        .doesNotContain("calls to node n1 failed");
             } finally {
                 load.destroyForcibly().waitFor();
             }
