@@ -10,7 +10,6 @@ import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /// Gives all help pages one layout: grouped commands, the connection options apart, and examples.
 final class HelpPages {
-    private static final int TYPOS_MAX = 2;
 
     /// The headings of the main page, with their commands.
     static final List<Group> GROUPS =
@@ -161,7 +159,7 @@ final class HelpPages {
         CommandLine command = mistake.getCommandLine();
         if (word.startsWith("-")) {
             return "unknown option \"%s\"".formatted(word)
-                    + suggestion(word, command.getCommandSpec().optionsMap().keySet());
+                    + NameDistance.suggestion(word, command.getCommandSpec().optionsMap().keySet());
         }
         return command.getSubcommands().isEmpty()
                 ? "unexpected argument \"%s\"".formatted(word)
@@ -169,21 +167,10 @@ final class HelpPages {
     }
 
     private static String unknownCommand(String word, Collection<String> names) {
-        return "unknown command \"%s\"".formatted(word) + suggestion(word, names);
+        return "unknown command \"%s\"".formatted(word) + NameDistance.suggestion(word, names);
     }
 
     private static String withoutValue(String argument) {
         return argument.replaceFirst("(?s)=.*", "");
-    }
-
-    /// Returns a sentence that suggests the nearest name, or nothing.
-    private static String suggestion(String word, Collection<String> names) {
-        // A short word is near to unrelated names.
-        int typosMax = Math.min(TYPOS_MAX, (word.length() - 1) / 2);
-        return names.stream()
-                .min(Comparator.comparingInt(name -> NameDistance.between(name, word)))
-                .filter(name -> NameDistance.between(name, word) <= typosMax)
-                .map(". Did you mean \"%s\"?"::formatted)
-                .orElse("");
     }
 }

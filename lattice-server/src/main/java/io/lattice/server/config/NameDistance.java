@@ -1,11 +1,27 @@
 package io.lattice.server.config;
 
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.stream.IntStream;
 
 /// Computes the edit distance between two names, to suggest the nearest valid name for a mistyped
 /// configuration key or option.
 public final class NameDistance {
+    private static final int TYPOS_MAX = 2;
+
     private NameDistance() {}
+
+    /// Returns the end of a message about an unknown word, such as `. Did you mean "status"?`, or an empty string if no name
+    /// is near.
+    public static String suggestion(String word, Collection<String> names) {
+        // A short word is near to unrelated names.
+        int typosMax = Math.min(TYPOS_MAX, (word.length() - 1) / 2);
+        return names.stream()
+                .min(Comparator.comparingInt(name -> between(name, word)))
+                .filter(name -> between(name, word) <= typosMax)
+                .map(". Did you mean \"%s\"?"::formatted)
+                .orElse("");
+    }
 
     /// Returns the Levenshtein distance: how many characters must be inserted, deleted or replaced.
     public static int between(String a, String b) {
