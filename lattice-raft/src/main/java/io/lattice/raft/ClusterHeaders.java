@@ -16,7 +16,6 @@ import io.lattice.proto.peer.Life;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /// Names the cluster and its life in each call between nodes outside Raft, and refuses the calls of
 /// other clusters. Raft's own calls need neither, because they name a member's random identity.
@@ -61,29 +60,32 @@ record ClusterHeaders(UUID clusterId, ClusterLife life)
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        String refusal = refusal(call.getMethodDescriptor().getFullMethodName(), headers);
-        if (refusal == null) {
-            return next.startCall(call, headers);
-        }
-        call.close(Status.PERMISSION_DENIED.withDescription("lattice: " + refusal), new Metadata());
-        return new ServerCall.Listener<>() {};
-    }
-
-    private @Nullable String refusal(String method, Metadata headers) {
         String cluster = headers.get(CLUSTER);
         if (cluster == null || !cluster.startsWith(clusterId.toString())) {
-            return "this node has another cluster.name";
+            RefusalCause cause = RefusalCause.OTHER_CLUSTER;
+            return refuse(call, "this node has " + cause.releasedText(), cause.trailers());
         }
         Life caller =
                 Life.newBuilder()
                         .setId(Objects.requireNonNullElse(headers.get(LIFE), ""))
                         .setSealed(cluster.endsWith(SEALED))
                         .build();
-        if (life.admits(caller) || ACROSS_LIVES.contains(method)) {
-            return null;
+        if (life.admits(caller)
+                || ACROSS_LIVES.contains(call.getMethodDescriptor().getFullMethodName())) {
+            return next.startCall(call, headers);
         }
-        return life.id().isEmpty() || caller.getId().isEmpty()
-                ? "one of the two nodes has not learned the cluster's life from the first group"
-                : "this node belongs to another life of the cluster, " + life.id();
+        return refuse(
+                call,
+                life.id().isEmpty() || caller.getId().isEmpty()
+                        ? "one of the two nodes has not yet learned from group g1 which copy of the cluster it belongs to"
+                        : "this node belongs to a different copy of this cluster (incarnation %s), as after a restore or a forced recovery"
+                                .formatted(life.id()),
+                new Metadata());
+    }
+
+    private static <Q, A> ServerCall.Listener<Q> refuse(
+            ServerCall<Q, A> call, String reason, Metadata trailers) {
+        call.close(Status.PERMISSION_DENIED.withDescription("lattice: " + reason), trailers);
+        return new ServerCall.Listener<>() {};
     }
 }

@@ -48,6 +48,11 @@ public final class EtcdException extends IOException {
         return refusal.text().equals(status.getDescription());
     }
 
+    /// Returns whether this is an error that etcd has too.
+    public boolean isErrorOfEtcd() {
+        return String.valueOf(status.getDescription()).startsWith("etcdserver: ");
+    }
+
     /// Returns whether the same request may succeed later.
     public boolean isTransient() {
         return EtcdClient.mayPass(status);
@@ -62,7 +67,7 @@ public final class EtcdException extends IOException {
     public IOException explained() {
         if (hasCode(Status.Code.UNIMPLEMENTED)) {
             return new IOException(
-                    "found an etcd or an older Lattice at the endpoints; allowed a Lattice that has this command",
+                    "the endpoints do not support this command, because they run etcd or an older version of Lattice. Check --endpoints, or upgrade the nodes.",
                     this);
         }
         return isTransient() || Mistakes.of(status) != null

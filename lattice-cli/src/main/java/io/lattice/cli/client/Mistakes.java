@@ -14,18 +14,20 @@ import org.jspecify.annotations.Nullable;
 
 /// Recognizes the ordinary mistakes in a command's connection options, and names the cause and the next step.
 final class Mistakes {
-    static final String NO_CLIENT_PORT =
-            "this is not a client port, but perhaps the Raft or metrics port; give --endpoints the client port, which is 2379 by default";
+    /// The cause of a failure at a gRPC server that lacks the services of a client port.
+    static final class NoClientPortException extends Exception {
+        private static final long serialVersionUID = 1L;
+    }
 
     private Mistakes() {}
 
     /// Describes a mistake that no retry mends, or returns null.
     static @Nullable String lasting(Status status) {
         String text = String.valueOf(status.getDescription());
-        if (text.equals(NO_CLIENT_PORT)
+        if (has(status, NoClientPortException.class)
                 || mentions(status, "First received frame was not SETTINGS")
                 || text.startsWith("HTTP status code 404")) {
-            return NO_CLIENT_PORT;
+            return "this is not a client port, but perhaps the Raft or metrics port; give --endpoints the client port, which is 2379 by default";
         }
         if (has(status, CertPathBuilderException.class)) {
             return CallFailures.reason(status) + "; give its CA with --cacert";

@@ -1,11 +1,11 @@
 package io.lattice.cli.inspect;
 
+import io.lattice.raft.RefusalCause;
 import io.grpc.Status;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.Table;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.StandaloneManifest;
-import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
@@ -70,9 +70,9 @@ final class Findings {
     private boolean explainUnreachedGroup(List<Nodes.Answer<NodeReport>> answers) {
         for (Nodes.Answer<NodeReport> answer : answers) {
             EtcdException failure = answer.failure();
-            if (failure != null && failure.reason().endsWith(Tenant.UNREACHED)) {
+            if (failure != null && RefusalCause.UNREACHED_GROUP.explains(failure)) {
                 findings.problem(
-                        "The caller's group seems to be down (%s).".formatted(answer.describe()),
+                        "The Raft group of your tenant seems to be down (%s).".formatted(answer.describe()),
                         "Start the nodes of that group, or add them to --endpoints.");
                 return true;
             }
@@ -96,12 +96,12 @@ final class Findings {
                     "Check --endpoints and the certificates. A node that has started without a majority opens its port only once it finds one.");
         } else if (refusals.stream().anyMatch(reason -> reason.contains("too many requests"))) {
             findings.problem(
-                    "The tenant has used up its rate quota.",
-                    "A certificate's user needs no login, and gets the status nevertheless.");
+                    "The tenant has used up its rate quota, so the login was refused.",
+                    "Use a client certificate instead of --user. It needs no login.");
         } else {
             findings.problem(
                     "A node runs, but cannot log the user in. The tenant's group seems to have no leader.",
-                    "Start the nodes that are down. A certificate's user needs no login, and gets the whole status.");
+                    "Start the nodes that are down. To get the whole status meanwhile, use a client certificate instead of --user.");
         }
     }
 
@@ -122,14 +122,14 @@ final class Findings {
                                                 NodeReport::getNode, Collectors.toList())));
         if (!rivals.isEmpty()) {
             findings.problem(
-                    "The catalog in group g1 lacks changes of the copy on %s. Mend this first, because it separates the nodes."
+                    "The catalog in group g1 lacks changes that the copy on %s has. Fix this first, because these nodes do not work together until then."
                             .formatted(String.join(" and ", rivals)),
-                    "If g1 was restored, forced or emptied, send `lattice catalog rebuild --from-node %s` to one of its nodes. If that copy is left over from a former cluster, stop its node."
+                    "If g1 was restored, recovered by force or emptied, run `lattice catalog rebuild --from-node %s` against one of its nodes. If that copy is left over from a former cluster, stop its node."
                             .formatted(rivals.getFirst()));
         } else if (lives.size() > 1) {
             findings.problem(
-                    "The nodes belong to different lives of the cluster: %s.".formatted(lives),
-                    "Each life is a separate cluster: a restored or forced one, or one whose nodes began without cluster.peers. Give clients and --endpoints the nodes of only one.");
+                    "The nodes belong to different copies of the cluster. By incarnation, they are %s.".formatted(lives),
+                    "Each copy is a separate cluster. It comes from a restore, a forced recovery, or nodes that first started without cluster.peers. Give clients and --endpoints the nodes of only one.");
         } else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
             findings.problem(
                     "The nodes belong to clusters with different names.",
@@ -210,7 +210,7 @@ final class Findings {
                                     .formatted(name)
                             : damaged
                                     ? "Follow the advice for its damaged store."
-                                    : "Start it again. If its disk is lost or damaged, or it runs but stays out, run `lattice recover` there (docs/replace-a-disk.md).");
+                                    : "Start it again. If its disk is lost or damaged, or if it runs but does not rejoin the cluster, run `lattice recover` there (docs/replace-a-disk.md).");
         } else if (!damaged && !node.getSickness().isEmpty()) {
             findings.problem(
                     "LatticeNodeSick",
@@ -220,7 +220,7 @@ final class Findings {
             findings.warning(
                     "Node %s runs, but has sent no report. Tenants that no other node reports are not checked."
                             .formatted(name),
-                    "Add an address at which you reach it to --endpoints.");
+                    "Add its client address to --endpoints.");
         } else if (node.getLagEntries() > LAG_ENTRIES_MAX) {
             findings.warning(
                     "LatticeReplicaLags",
@@ -305,8 +305,8 @@ final class Findings {
         } else if (state.equals(CacheState.CACHED.toString())) {
             findings.warning(
                     "LatticeControlPlaneCacheNotFresh",
-                    "Node %s does not reach the control plane.".formatted(node),
-                    "Bring it back before the grace period ends. See docs/control-plane.md.");
+                    "Node %s cannot reach the control plane.".formatted(node),
+                    "Bring the control plane back before the grace period ends. See docs/control-plane.md.");
         }
         if (report.getOpenToUnlisted()) {
             findings.warning(
@@ -326,11 +326,11 @@ final class Findings {
         report.getAwaitedGroupsMap()
                 .forEach((group, other) ->
                         findings.problem(
-                                "Group %s was restored, forced or joined, and withholds its tenants until group %s confirms that none has moved there."
+                                "Group %s does not serve its tenants yet. It was restored, recovered by force or joined, so group %s must first confirm that none of them has moved there."
                                         .formatted(group, other),
                                 other.equals(StandaloneManifest.GROUP)
                                         ? "Bring group g1 back. See docs/lost-majority.md."
-                                        : "Bring group %1$s back. If it is lost, or this cluster is a drill's copy, run `lattice group remove %1$s --lost` here."
+                                        : "Bring group %1$s back. If it is lost, or if this cluster is a copy for a restore drill, run `lattice group remove %1$s --lost` here."
                                                 .formatted(other)));
         report.getRemovedGroupsMap()
                 .forEach((node, group) -> {

@@ -1,8 +1,8 @@
 package io.lattice.cli.resize;
 
+import io.grpc.Status;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdException;
-import io.lattice.gateway.maintenance.ClusterService;
 import io.lattice.proto.etcdserverpb.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -88,7 +88,7 @@ public final class Resize implements AutoCloseable {
         for (URI url : missing) {
             if (seen.contains(url)) {
                 // Adding it again would undo a later shrink, whose nodes are about to be stopped.
-                throw new IOException(url + " was removed meanwhile: adding no more members");
+                throw new IOException(url + " was removed while this command ran, so it adds no more members");
             }
         }
         wanted.stream().filter(url -> !missing.contains(url)).forEach(seen::add);
@@ -153,7 +153,7 @@ public final class Resize implements AutoCloseable {
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
                 throw new IOException(
-                        "not done after %d s: %s".formatted(timeout.toSeconds(), reported));
+                        "the resize has not finished after %d s. Its last state was: %s".formatted(timeout.toSeconds(), reported));
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }
@@ -164,15 +164,16 @@ public final class Resize implements AutoCloseable {
             List<Member> members = calls.list();
             if (members.stream().noneMatch(this::isWanted)) {
                 throw new IOException(
-                        "found none of %s among the members; allowed a list with at least one of %s"
+                        "none of %s is a member of the cluster. The list must keep at least one of the members %s."
                                 .formatted(
                                         wanted,
                                         members.stream().map(it -> it.getPeerURLs(0)).toList()));
             }
             return step.take(members);
         } catch (EtcdException e) {
+            // The preconditions that Lattice adds to etcd's do not pass with time.
             if (MemberCalls.isForbidden(e)
-                    || String.valueOf(e.getMessage()).contains(ClusterService.ONLY_FIRST_GROUP)) {
+                    || (e.hasCode(Status.Code.FAILED_PRECONDITION) && !e.isErrorOfEtcd())) {
                 throw new IOException("the cluster refuses: " + e.getMessage(), e);
             }
             return Optional.of("waiting: " + e.getMessage());

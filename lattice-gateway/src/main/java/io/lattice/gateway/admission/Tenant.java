@@ -1,5 +1,7 @@
 package io.lattice.gateway.admission;
 
+import io.grpc.StatusRuntimeException;
+import io.lattice.raft.RefusalCause;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.lattice.cp.manifest.Manifest;
@@ -26,9 +28,6 @@ public record Tenant(
         Manifest.Service service,
         String group,
         TenantMeter meter) {
-    /// The end of the message of [#elsewhere].
-    public static final String UNREACHED = ", and this node reaches no member that serves it";
-
     private static final Context.Key<Tenant> KEY = Context.key("lattice-tenant");
 
     /// Returns the tenant of the call that this thread is handling. The tenant is only available
@@ -50,11 +49,13 @@ public record Tenant(
                         "lattice: the tenant \"" + name + "\" is not active");
     }
 
-    /// Returns the status for a call that no member of the tenant's Raft group has served. It is
+    /// Returns the failure of a call that no member of the tenant's Raft group has served. It is
     /// UNAVAILABLE, so etcd clients retry on another endpoint.
-    public Status elsewhere() {
-        return Status.UNAVAILABLE.withDescription(
-                "lattice: the tenant \"" + name + "\" is in group " + group + UNREACHED);
+    public StatusRuntimeException elsewhere() {
+        RefusalCause cause = RefusalCause.UNREACHED_GROUP;
+        return Status.UNAVAILABLE
+                .withDescription("lattice: the tenant \"%s\" is in group %s%s".formatted(name, group, cause.releasedText()))
+                .asRuntimeException(cause.trailers());
     }
 
     /// Returns this tenant as another node has routed it.

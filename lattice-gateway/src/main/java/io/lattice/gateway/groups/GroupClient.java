@@ -89,12 +89,10 @@ public final class GroupClient implements GroupCalls {
 
     private static String describe(Status status) {
         String text = String.valueOf(status.getDescription());
-        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED || text.contains("timed out")) {
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED || text.startsWith("etcdserver: request timed out")) {
             return "it may have no majority";
         }
-        return text.contains("not served on this port")
-                ? "a member runs an older version"
-                : text.replaceFirst("^lattice: ", "");
+        return text.replaceFirst("^lattice: ", "");
     }
 
     private static <Q, A> A call(

@@ -43,13 +43,9 @@ import java.util.function.Supplier;
 /// case the control plane's manifest (its declared cluster configuration) defines the members, and
 /// this service refuses membership changes.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-    /// Part of the refusal to remove or readdress a node that another group needs.
-    public static final String ONLY_FIRST_GROUP = "allowed a node that is only in the first group";
-
     private static final Status IN_MANIFEST =
             Status.FAILED_PRECONDITION.withDescription(
-                    "lattice: the members are those of the control plane's manifest: change them"
-                            + " there (lattice cp apply), or with `lattice node` if the cluster keeps its own catalog");
+                    "lattice: the control plane's manifest defines the members. Change them there with `lattice cp apply`, or with `lattice node` if the cluster keeps its own catalog.");
 
     private final Headers headers;
     private final LinearizableGate gate;
@@ -209,13 +205,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         if (!others.isEmpty() || manifest.registeredNodes().containsKey(node)) {
             throw Status.FAILED_PRECONDITION
                     .withDescription(
-                            "lattice: found the node %s, which is also %s; %s: run `lattice node remove %s` first. If the node has only moved, run `lattice node add` with its new address instead"
+                            "lattice: node %s is also %s. Run `lattice node remove %s` first. If the node has only moved, run `lattice node add` with its new address instead."
                                     .formatted(
                                             node,
                                             others.isEmpty()
                                                     ? "registered for other groups"
                                                     : "in group " + String.join(" and ", others),
-                                            ONLY_FIRST_GROUP,
                                             node))
                     .asRuntimeException();
         }

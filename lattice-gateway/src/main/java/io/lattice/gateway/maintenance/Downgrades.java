@@ -46,7 +46,8 @@ final class Downgrades {
             return Status.INVALID_ARGUMENT.withDescription(
                     "etcdserver: invalid downgrade target version");
         }
+        // `lattice adopt` of 0.5.0 recognizes a Lattice cluster by the first four words.
         return Status.FAILED_PRECONDITION.withDescription(
-                "lattice: this is no etcd, and no version of etcd can take over its data");
+                "lattice: this is no etcd server, so it cannot be downgraded. To move to etcd, restore the file of `etcdctl snapshot save` there.");
     }
 }

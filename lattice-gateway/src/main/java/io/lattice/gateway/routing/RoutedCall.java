@@ -1,5 +1,6 @@
 package io.lattice.gateway.routing;
 
+import io.lattice.raft.RefusalCause;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -114,11 +115,11 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             headers.discardAll(TenantFence.REPEATED);
             headers.put(TenantFence.REPEATED, "true");
         } else if (now - firstRefusalNanos >= router.timeoutNanos()) {
-            call.close(
-                    trailers.containsKey(TenantFence.ADOPTING)
-                            ? ErrorMapper.status(Refusal.NOT_RELAYED)
-                            : tenant.elsewhere(),
-                    new Metadata());
+            if (trailers.containsKey(TenantFence.ADOPTING)) {
+                call.close(ErrorMapper.status(Refusal.NOT_RELAYED), new Metadata());
+            } else {
+                call.close(tenant.elsewhere().getStatus(), RefusalCause.UNREACHED_GROUP.trailers());
+            }
             return;
         }
         pauseMs =

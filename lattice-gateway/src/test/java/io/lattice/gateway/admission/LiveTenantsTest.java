@@ -98,7 +98,7 @@ class LiveTenantsTest {
 
         change(manifest(Map.of("acme", tenant("g2", 1, true, "acme-client"))));
         assertThat(acme().refusal()).isNull();
-        Status elsewhere = acme().elsewhere();
+        Status elsewhere = acme().elsewhere().getStatus();
         assertThat(elsewhere.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(elsewhere.getDescription()).contains("is in group g2");
         assertThat(tenants.get().of("g1")).isEmpty();

@@ -106,7 +106,7 @@ class RoutedCallTest {
         assertThat(client.responses).hasSize(client.status.isOk() ? 1 : 0);
         if (!client.status.isOk()) {
             assertThat(cause).isNotIn(Cause.MOVE, Cause.CANCELLED_MOVE);
-            assertThat(client.status.getDescription()).endsWith(Tenant.UNREACHED);
+            assertThat(client.status.getDescription()).endsWith(", and this node reaches no member that serves it");
         }
     }
 

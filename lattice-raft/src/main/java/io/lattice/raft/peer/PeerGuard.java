@@ -90,7 +90,7 @@ final class PeerGuard implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         String service = call.getMethodDescriptor().getServiceName();
         if (service == null || !SERVED.contains(service)) {
-            return refuse(call, Status.PERMISSION_DENIED, "not served on this port");
+            return refuse(call, Status.PERMISSION_DENIED, "this call is not served on this port, which is the Raft port");
         }
         String refusal =
                 callerRefusal(
@@ -108,7 +108,7 @@ final class PeerGuard implements ServerInterceptor {
     @Nullable String callerRefusal(@Nullable SSLSession session, String route) {
         X509Certificate leaf = certificate(session);
         if (serversOnly && (leaf == null || !isServer(leaf))) {
-            return "not a certificate of a server";
+            return "the caller has no server certificate, which a node needs on the Raft port";
         }
         return leaf == null ? null : callers.refusal(leaf, route);
     }
@@ -151,13 +151,13 @@ final class PeerGuard implements ServerInterceptor {
     private @Nullable Status refusal(RaftRpcRequestProto address) {
         if (!address.getReplyId().equals(self)) {
             return Status.FAILED_PRECONDITION.withDescription(
-                    "lattice: addressed to a former identity of this node");
+                    "lattice: the request is addressed to the member that this node was before its data was replaced");
         }
         UUID group = ProtoUtils.toRaftGroupId(address.getRaftGroupId()).getUuid();
         return isOpen.test(group)
                 ? null
                 : Status.UNAVAILABLE.withDescription(
-                        "lattice: group " + group + " isn't open on this node");
+                        "lattice: group " + group + " is not open on this node");
     }
 
     private static @Nullable RaftRpcReplyProto senderOf(Object reply) {

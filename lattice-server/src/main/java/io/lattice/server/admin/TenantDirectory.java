@@ -91,7 +91,7 @@ public record TenantDirectory(
         Tenant tenant = named(name);
         GroupReplica group = groups.apply(tenant.group());
         if (group == null || !tenant.route().leadsTo(group.keyspace(tenant.keyspace()))) {
-            throw tenant.elsewhere().asRuntimeException();
+            throw tenant.elsewhere();
         }
         return new HostedTenant(tenant, group);
     }

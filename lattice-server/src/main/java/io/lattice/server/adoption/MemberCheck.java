@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
 /// harm no release of etcd.
 record MemberCheck(SourceMember member) {
     private static final Pattern SUPPORTED = Pattern.compile("3\\.([5-9]|\\d\\d)\\..*");
-    private static final String ALLOWED =
-            "allowed etcd 3.5 or later on all members. An older one can move by a swap of the program, a snapshot or `lattice migrate`; see docs/move-from-etcd.md";
+    private static final String VERSION_ADVICE =
+            "Lattice can only follow a cluster whose members all run etcd 3.5 or later. Move an older one by an in-place migration, a snapshot or `lattice migrate`. See docs/move-from-etcd.md.";
 
     /// Proxies add these headers to a response. etcd's gRPC responses have none of them.
     private static final List<String> ADDED_HEADERS = List.of("server", "via", "date");
@@ -38,11 +38,11 @@ record MemberCheck(SourceMember member) {
         Matcher version = SUPPORTED.matcher(status.getVersion());
         require(
                 status.getHeader().getClusterId() != 0,
-                "found a server without a cluster ID, such as kine; allowed etcd 3.5 or later");
-        require(version.matches(), "found version %s; %s".formatted(status.getVersion(), ALLOWED));
+                "the server reports no cluster ID, so it is not etcd, but perhaps kine. Lattice can only follow etcd 3.5 or later.");
+        require(version.matches(), "this member runs etcd %s. %s".formatted(status.getVersion(), VERSION_ADVICE));
         require(
                 !status.getIsLearner(),
-                "found a learner; allowed a voting member, so leave this endpoint out");
+                "this member is a learner, which Lattice cannot follow. Leave it out of the endpoints.");
         if (status.getLeader() == 0) {
             throw Status.UNAVAILABLE
                     .withDescription(member.endpoint() + ": the member has no leader")
@@ -64,15 +64,15 @@ record MemberCheck(SourceMember member) {
         } catch (StatusRuntimeException e) {
             String text = SourceException.describe(e);
             require(
-                    !text.contains("this is no etcd"),
-                    "found a node of this or another Lattice cluster; allowed etcd");
+                    e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION || text.contains("etcdserver: "),
+                    "this is a Lattice node. Pass the endpoints of the etcd cluster.");
             if (!text.contains("downgrade")) {
                 throw e;
             }
             // A later release joins no cluster with a member of 3.4.
             require(
                     minor > 5,
-                    "found a cluster version below 3.5, as in an unfinished upgrade; " + ALLOWED);
+                    "the cluster version is below 3.5, as during an unfinished upgrade. " + VERSION_ADVICE);
         }
     }
 
@@ -95,7 +95,7 @@ record MemberCheck(SourceMember member) {
     }
 
     private static String proxy(String evidence) {
-        return "found an HTTP/2 proxy, which %s; allowed a member of etcd or a TCP proxy"
+        return "this endpoint is an HTTP/2 proxy: it %s. Pass the addresses of etcd's members, or of a TCP proxy."
                 .formatted(evidence);
     }
 

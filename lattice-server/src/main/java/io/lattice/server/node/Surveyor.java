@@ -1,5 +1,6 @@
 package io.lattice.server.node;
 
+import io.lattice.raft.RefusalCause;
 import com.google.common.base.Throwables;
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.Maps;
@@ -55,6 +56,7 @@ public final class Surveyor implements AutoCloseable {
     private final Map<String, NodeSurvey> nodes = new TreeMap<>();
     private final Map<String, String> responders = new HashMap<>();
     private final Set<String> obstacles = new ConcurrentSkipListSet<>();
+    private volatile boolean nameRefused;
 
     /// Asks the nodes that this one knows of.
     ///
@@ -114,9 +116,7 @@ public final class Surveyor implements AutoCloseable {
 
     /// Returns whether this node has never started, and the others have refused the name of its cluster.
     public boolean lacksClusterName() throws IOException {
-        return nodes.isEmpty()
-                && RaftHost.nodeOf(config.paths().dataDir()).isEmpty()
-                && obstacles.stream().anyMatch(text -> text.contains("another cluster.name"));
+        return nodes.isEmpty() && RaftHost.nodeOf(config.paths().dataDir()).isEmpty() && nameRefused;
     }
 
     /// Asks each node again, for its fingerprints of the other copies' last revisions.
@@ -192,6 +192,9 @@ public final class Surveyor implements AutoCloseable {
                     .withDeadline(Blocking.deadline(TIMEOUT))
                     .survey(request);
         } catch (StatusRuntimeException e) {
+            if (RefusalCause.OTHER_CLUSTER.explains(e)) {
+                nameRefused = true;
+            }
             boolean reached =
                     channel.getState(false) == ConnectivityState.READY
                             || Throwables.getCausalChain(e).stream()

@@ -74,12 +74,15 @@ public record SavedData(TimelineId timeline, ObjectName last) {
         return saved == null || saved.isKnownTo(state) ? null : saved;
     }
 
-    /// Returns whether a backup fails until an administrator decides which data counts. A mark records a cluster that
-    /// does not own the location only by the advice in its failure.
+    /// Returns whether a backup fails until an administrator decides which data counts.
     public static boolean awaitsTakeOver(BackupMark mark) {
-        return mark.getUnrelated()
-                || !mark.getConflict().isEmpty()
-                || mark.getSegmentFailure().contains("--take-over");
+        if (mark.getUnrelated() || !mark.getConflict().isEmpty()) {
+            return true;
+        }
+        // Below feature level 9, a mark has only what version 0.5.0 stores: the option in the failure's advice.
+        return mark.hasNeedsTakeOver()
+                ? mark.getNeedsTakeOver() && !mark.getSegmentFailure().isEmpty()
+                : mark.getSegmentFailure().contains("--take-over");
     }
 
     /// Returns whether a keyspace has this data, or an operator has restored an earlier point in view of it.

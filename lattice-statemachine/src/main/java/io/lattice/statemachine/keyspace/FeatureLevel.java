@@ -40,7 +40,8 @@ public final class FeatureLevel {
     /// The level from which a standby stores up to which time it equals its original, and a force how much it knew.
     public static final int KNOWN_AGES = 8;
 
-    /// The level from which a backup records that its tenant follows an etcd, and an import can end as a stopped copy.
+    /// The level from which a backup records that its tenant follows an etcd or that its location is another cluster's, and an
+    /// import can end as a stopped copy.
     public static final int SAVED_ADOPTIONS = 9;
 
     private FeatureLevel() {}
