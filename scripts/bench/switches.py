@@ -81,7 +81,7 @@ def _edited_sources(root: pathlib.Path) -> dict[str, str]:
         for name, old, new in edits:
             text = sources.get(name) or next(root.glob(f"*/src/main/java/**/{name}.java")).read_text(encoding="utf-8")
             if text.count(old) != 1:
-                sys.exit(f"bench: found {old!r} {text.count(old)} times in {name}; allowed once")
+                sys.exit(f"bench: {old!r} must occur once in {name}, but occurs {text.count(old)} times")
             sources[name] = text.replace(old, _switched(new, patch).replace("$", old))
     return sources
 
