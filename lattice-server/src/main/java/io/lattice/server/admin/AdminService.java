@@ -96,7 +96,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     /// In an open cluster, every certificate of its CA could otherwise read an etcd with the nodes' credentials.
     private static final Status UNLISTED =
             Status.PERMISSION_DENIED.withDescription(
-                    "lattice: following an etcd gives access to its data: found a caller that is not a listed administrator; allowed a certificate that `lattice cluster close` or admin.identities names");
+                    "lattice: only a named administrator may run an adoption, because it gives access to etcd's data. Use a certificate that is listed in admin.identities or by \"lattice cluster close --admin\".");
 
     private final GroupHandle group;
     private final LinearizableGate gate;
@@ -205,7 +205,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             return tenant;
         }
         TenantBackup.Builder failing = tenant.toBuilder().setState(TenantBackup.State.FAILING);
-        failing.getMarkBuilder().setSegmentFailure("a member of its group has no backup.to");
+        failing.getMarkBuilder().setSegmentFailure("backup.to is not set on a member of the tenant's group");
         return failing.build();
     }
 

@@ -30,11 +30,11 @@ import java.util.List;
 public final class BackupHandlers {
     private static final Status NOT_UPGRADED =
             Status.UNAVAILABLE.withDescription(
-                    "lattice: not every member runs a version with backups and imports yet");
+                    "lattice: some members still run a version without backups and imports. Finish the upgrade first.");
 
     private static final Status NO_TARGET =
             Status.FAILED_PRECONDITION.withDescription(
-                    "lattice: continuous backup is off: the node that serves the tenant has no backup.to");
+                    "lattice: continuous backup is off: backup.to is not set on the node that serves the tenant");
 
     private final TenantDirectory directory;
     private final String target;
@@ -129,7 +129,7 @@ public final class BackupHandlers {
         if (request.getSetbacksCount() > ClockSetbacks.COUNT_MAX) {
             throw Status.INVALID_ARGUMENT
                     .withDescription(
-                            "lattice: setbacks: found %d; allowed at most %d"
+                            "lattice: the import request has %d entries in its field setbacks, but the limit is %d"
                                     .formatted(request.getSetbacksCount(), ClockSetbacks.COUNT_MAX))
                     .asRuntimeException();
         }
@@ -137,7 +137,7 @@ public final class BackupHandlers {
                 && !tenant.group().has(FeatureLevel.SAVED_ADOPTIONS)) {
             throw Status.FAILED_PRECONDITION
                     .withDescription(
-                            "lattice: this data is the copy of a running etcd, and keeping it stopped needs feature level %d. Finish the upgrade first"
+                            "lattice: this data was copied from an etcd cluster that may still be running, so it must not serve clients yet. Enforcing that needs feature level %d. Finish the upgrade first."
                                     .formatted(FeatureLevel.SAVED_ADOPTIONS))
                     .asRuntimeException();
         }

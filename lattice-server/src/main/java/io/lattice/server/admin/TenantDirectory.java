@@ -1,12 +1,11 @@
 package io.lattice.server.admin;
 
-import com.google.common.base.Ascii;
-import io.grpc.Status;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Route;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.raft.GroupReplica;
+import io.lattice.server.placement.ClusterCatalog;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,8 +26,6 @@ public record TenantDirectory(
         Function<String, @Nullable GroupReplica> groups,
         BooleanSupplier hasCatalog,
         BiPredicate<String, Keyspace> withheld) {
-
-    private static final int NAME_CHARS_MAX = 80;
 
     /// Returns all that is backed up: the tenants by name, and then the catalog.
     List<Tenant> all() {
@@ -66,7 +63,7 @@ public record TenantDirectory(
         return tenants.get().equals(seen) ? hosted : hosted();
     }
 
-    /// Returns a tenant of the cluster.
+    /// Returns a tenant of the cluster. The error may name a similar tenant, so the caller must be an administrator.
     ///
     /// @throws io.grpc.StatusRuntimeException if there is no such tenant
     Tenant named(String name) {
@@ -75,11 +72,7 @@ public record TenantDirectory(
                         ? all().getLast()
                         : tenants.get().named(name);
         if (tenant == null) {
-            throw Status.NOT_FOUND
-                    .withDescription(
-                            "lattice: found the tenant \"%s\"; allowed one that `lattice tenant list` shows"
-                                    .formatted(Ascii.truncate(name, NAME_CHARS_MAX, "...")))
-                    .asRuntimeException();
+            throw ClusterCatalog.unknownTenant(name, tenants.get().all().stream().map(Tenant::name).toList());
         }
         return tenant;
     }

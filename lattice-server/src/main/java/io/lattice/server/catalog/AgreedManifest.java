@@ -78,7 +78,7 @@ public final class AgreedManifest implements ManifestSource {
                         && RaftHost.nodeOf(paths.dataDir()).filter(nodeId::equals).isPresent();
         if (removed) {
             String message =
-                    "node %s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
+                    "node %s was removed from the cluster (etcdctl member remove). To add it again as a new member, first move %s and %s aside."
                             .formatted(nodeId, paths.walDir(), paths.dataDir());
             throw new IOException(message, DirectoryException.ofRemovedNode(message));
         }
@@ -146,7 +146,7 @@ public final class AgreedManifest implements ManifestSource {
                 && alone.voters().size() == 1
                 && members.voters().size() + members.listeners().size() > 1) {
             LOG.warn(
-                    "cluster.peers names no other node: if this one lost its data, it would begin a cluster of its own; the members are {}",
+                    "cluster.peers lists no other node, so this node would create a separate cluster if it lost its data. List all members in cluster.peers: {}.",
                     members.members().stream()
                             .map(node -> node.nodeId() + "=" + node.raftAddress())
                             .collect(Collectors.joining(",")));
@@ -212,7 +212,7 @@ public final class AgreedManifest implements ManifestSource {
                     new MembersFile.Known(members, notedAt, !removed && !members.hasNode(nodeId)));
         } catch (IOException e) {
             LOG.warn(
-                    "the members were not noted: after a restart this node looks for former ones",
+                    "cannot save the list of members in the data directory, so this node will use an outdated list after a restart",
                     e);
         }
     }

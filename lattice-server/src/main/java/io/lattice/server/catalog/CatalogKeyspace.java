@@ -174,7 +174,7 @@ final class CatalogKeyspace {
         if (request.getSerializedSize() > CHANGE_BYTES_MAX) {
             throw Status.INVALID_ARGUMENT
                     .withDescription(
-                            "lattice: found a change of the catalog of %d bytes; allowed %d"
+                            "lattice: the change to the catalog is too large: it has %d bytes, and the limit is %d"
                                     .formatted(request.getSerializedSize(), CHANGE_BYTES_MAX))
                     .asRuntimeException();
         }

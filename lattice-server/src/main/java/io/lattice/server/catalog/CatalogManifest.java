@@ -159,7 +159,7 @@ public final class CatalogManifest implements ManifestSource {
         });
         if (!ignored.isEmpty()) {
             LOG.warn(
-                    "the configuration's tables of the tenants {} are ignored, apart from their limits: the cluster keeps its tenants itself, and `lattice tenant set` changes them",
+                    "the settings of the tenants {} in the configuration file are ignored, except for their limits, because the cluster now stores its tenants in its catalog. Change them with \"lattice tenant set\".",
                     new TreeSet<>(ignored));
         }
     }
@@ -300,7 +300,7 @@ public final class CatalogManifest implements ManifestSource {
                 new RivalCopies.Rival(
                         nodeId, copy, parse(copy, held.documents), System.nanoTime()))) {
             LOG.error(
-                    "the catalog in group g1 lacks changes of the copy on node {}, which keeps that copy: `lattice status` says what to do",
+                    "the catalog of tenants in group g1 lacks changes that node {} has in its own copy, and that node keeps using its copy. Run \"lattice status\" to see how to resolve the conflict.",
                     nodeId);
             publishAgain();
         }
@@ -356,7 +356,7 @@ public final class CatalogManifest implements ManifestSource {
             }
         } catch (IOException e) {
             LOG.error(
-                    "the catalog cannot be kept on the disk: a start while group g1 is away will lack it",
+                    "cannot save the catalog of tenants to disk, so this node will lack the current one if it restarts while group g1 is unreachable",
                     e);
         }
     }

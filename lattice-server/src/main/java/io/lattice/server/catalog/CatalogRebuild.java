@@ -38,11 +38,11 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
         }
         if (sides.isEmpty()) {
             throw refusal(
-                    "found no running node that disputes the catalog; allowed while `lattice status` names one");
+                    "there is nothing to rebuild: no running node has a copy of the catalog that conflicts with the one in group g1. This command is needed only while \"lattice status\" reports such a conflict.");
         }
         if (chosen == null) {
             throw refusal(
-                    "--from-node: found \"%.80s\"; allowed one of %s, or --keep alone"
+                    "invalid value \"%.80s\" for --from-node: expected one of the nodes with a conflicting catalog, %s. To keep the catalog of group g1 instead, pass --keep without --from-node."
                             .formatted(request.getFromNode(), manifest.rivalNodes()));
         }
         CatalogCopy replaced = request.getKeep() ? sides.getFirst() : stored;
@@ -54,7 +54,7 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
         if (!request.getPlan().isEmpty()) {
             if (!request.getPlan().equals(plan) || !store(stored, result, sides, deadline)) {
                 throw refusal(
-                        "found that the catalog has changed since the plan; allowed a new plan");
+                        "the catalog changed while this command ran. Run it again.");
             }
             announce();
         }

@@ -110,7 +110,7 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
     }
 
     private static void remind(CpAgent agent) {
-        LOG.warn("waiting for a manifest, since there is none on the disk: {}", obstacle(agent));
+        LOG.warn("waiting for a manifest from the control plane, because none is cached on disk: {}", obstacle(agent));
     }
 
     private static String obstacle(CpAgent agent) {
@@ -119,8 +119,8 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
         return outage != null
                 ? outage
                 : refused != null
-                        ? "the control plane's is refused: " + refused.describe()
-                        : "the control plane has none";
+                        ? "this node rejects the control plane's manifest: " + refused.describe()
+                        : "the control plane has no manifest";
     }
 
     @Override

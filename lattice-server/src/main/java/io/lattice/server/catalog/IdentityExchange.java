@@ -34,7 +34,7 @@ public final class IdentityExchange implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-identities"),
                     () -> PAUSE,
                     this::poll,
-                    e -> LOG.warn("the other nodes are asked again for their revocations", e));
+                    e -> LOG.warn("cannot ask the other nodes which certificates are revoked; will retry", e));
     private long rounds;
 
     public IdentityExchange(

@@ -52,7 +52,7 @@ public final class LifeKeeper implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-life"),
                     this::pause,
                     this::poll,
-                    e -> LOG.warn("the other nodes are asked again for their life", e));
+                    e -> LOG.warn("cannot check whether the other nodes belong to the same copy of this cluster; will retry", e));
 
     /// The life that each of this node's logs would stand for, by group.
     private final Map<String, Life> logs = new ConcurrentHashMap<>();
@@ -149,7 +149,7 @@ public final class LifeKeeper implements AutoCloseable {
             return;
         }
         if (!same) {
-            LOG.info("this node belongs to life {} of the cluster", next.getId());
+            LOG.info("this node belongs to incarnation {} of the cluster", next.getId());
         }
         life.set(next);
         save();
@@ -163,7 +163,7 @@ public final class LifeKeeper implements AutoCloseable {
             }
         } catch (IOException e) {
             LOG.error(
-                    "the cluster's life cannot be kept on the disk: a start while the first group is away will lack it",
+                    "cannot save the id that tells this cluster from restored copies of it, so this node will lack the id if it restarts while the first group is unreachable",
                     e);
         }
     }
@@ -257,7 +257,7 @@ public final class LifeKeeper implements AutoCloseable {
             if (own.equals(life.current())
                     && (lives.size() == nodes.size() || lives.stream().anyMatch(Life::getSealed))) {
                 LOG.info(
-                        "all nodes know life {}: calls that name no life are refused", own.getId());
+                        "all nodes know the cluster's incarnation {}: peer calls that name no incarnation are now refused", own.getId());
                 adopt(own.toBuilder().setSealed(true).build());
             }
         }

@@ -53,7 +53,7 @@ public record MembersFile(Path directory) {
                 listeners.add(new Manifest.Replica(node, place.substring(LISTENER.length())));
             } else {
                 throw new IOException(
-                        "%s: found %s=%s; allowed %sHOST:PORT or %sHOST:PORT (without the file, cluster.peers counts)"
+                        "%s: invalid entry %s=%s: expected \"%sHOST:PORT\" or \"%sHOST:PORT\". Correct it, or delete the file to make the node use cluster.peers."
                                 .formatted(file, node, place, VOTER, LISTENER));
             }
         }
@@ -69,7 +69,7 @@ public record MembersFile(Path directory) {
             return index == null ? 0 : Long.parseLong(index.toString());
         } catch (NumberFormatException e) {
             throw new IOException(
-                    "%s: found %s=%s; allowed a number".formatted(file, INDEX, index), e);
+                    "%s: invalid entry %s=%s: expected a number".formatted(file, INDEX, index), e);
         }
     }
 

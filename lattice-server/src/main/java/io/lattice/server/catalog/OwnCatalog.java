@@ -67,7 +67,7 @@ public final class OwnCatalog implements FollowedCatalog {
                     Thread.ofVirtual().name("lattice-catalog"),
                     this::pause,
                     this::poll,
-                    e -> LOG.error("the catalog cannot be followed at the moment", e));
+                    e -> LOG.error("cannot update this node's copy of the catalog of tenants; will retry", e));
     private long polledNanos = System.nanoTime();
     private volatile long confirmedNanos = System.nanoTime() - FRESH.toNanos();
 
@@ -128,13 +128,13 @@ public final class OwnCatalog implements FollowedCatalog {
                 if (read(POLL_PAUSE).manifest().nodes().containsKey(nodeId)) {
                     return;
                 }
-                reason = "run `lattice node add %s %s`".formatted(nodeId, raftAddress);
+                reason = "run \"lattice node add %s %s\"".formatted(nodeId, raftAddress);
             } catch (StatusRuntimeException e) {
-                reason = "cluster.join: " + e.getStatus().getDescription();
+                reason = "cannot read the catalog from the nodes in cluster.join: " + e.getStatus().getDescription();
             }
             if (System.nanoTime() - remindedNanos >= REMINDER.toNanos()) {
                 remindedNanos = System.nanoTime();
-                LOG.warn("this node waits to be added to the cluster: {}", reason);
+                LOG.warn("waiting to be added to the cluster: {}", reason);
             }
             Thread.sleep(JOIN_PAUSE);
         }
@@ -330,7 +330,7 @@ public final class OwnCatalog implements FollowedCatalog {
             examinedRevision = response.getRevision();
             return new Read(manifest.held());
         } catch (IOException e) {
-            LOG.error("the catalog is refused, and the one before stays in force", e);
+            LOG.error("cannot accept the new catalog of tenants, so this node keeps using the previous one", e);
             throw unreadable(e);
         } finally {
             reading.unlock();
@@ -368,7 +368,7 @@ public final class OwnCatalog implements FollowedCatalog {
         if (member.isPresent() || responding.getId().isEmpty()) {
             throw Status.UNAVAILABLE
                     .withDescription(
-                            "lattice: found another life of the cluster at an address of group g1; allowed life "
+                            "lattice: the node at an address of group g1 belongs to a different copy of this cluster, such as one from before or after a restore or a forced recovery; this node belongs to incarnation "
                                     + own.getId())
                     .asRuntimeException();
         }

@@ -27,7 +27,7 @@ public final class RememberedRevocations implements AutoCloseable {
                     this::poll,
                     e ->
                             LOG.warn(
-                                    "some revocations are not stored yet, so backups lack them: {}",
+                                    "some certificate revocations are not stored in the catalog yet, so backups do not include them: {}",
                                     e.toString()));
 
     public RememberedRevocations(ManifestSource source, LiveTenants tenants, AccessChanges access) {

@@ -111,12 +111,12 @@ public final class SavedAccessLoader implements AutoCloseable {
         } catch (IOException e) {
             if (newest != null && start.empty) {
                 throw new IOException(
-                        "this cluster is empty, and cannot read whom the catalog in its backup refuses: %s. Mend that, restore the cluster, or change backup.to"
+                        "this cluster is empty, and cannot read from its backup which clients it must refuse (%s). Make the backup readable, restore the cluster, or change backup.to."
                                 .formatted(e.getMessage()),
                         e);
             }
             LOG.warn(
-                    "the revocations in the backup apply only once it can be read: {}",
+                    "cannot read the backup, so the certificate revocations that it records do not apply yet: {}",
                     e.getMessage());
         }
         PeriodicTask polls =
@@ -126,7 +126,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                         () -> poll(first),
                         e ->
                                 LOG.warn(
-                                        "the access of the backup's catalog is not stored yet: {}",
+                                        "cannot yet store the administrators and revocations from the backup in this cluster; will retry: {}",
                                         e.toString()));
         task = polls;
         polls.startNow();
@@ -221,7 +221,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                         earlier ? ifEarlier : SavedAccess.Relation.DIVERGED,
                         olderDisks ? read.erasedTenants() : Map.of());
         LOG.warn(
-                "the backup has a newer catalog, whose administrators and revocations apply; see `lattice cluster access`");
+                "the backup has a newer catalog of tenants than this cluster, so the backup's administrators and certificate revocations apply. Check them with \"lattice cluster access\".");
         manifest.bind(new Binding(access, saved, point, own.getRevision()));
     }
 

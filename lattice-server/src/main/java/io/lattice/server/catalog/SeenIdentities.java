@@ -152,7 +152,7 @@ public final class SeenIdentities {
             }
         } catch (IOException e) {
             LOG.error(
-                    "the listed identities cannot be kept on the disk: a restart may forget a revocation",
+                    "cannot save the tenants' certificate identities to disk, so this node may forget a revocation if it restarts",
                     e);
         }
     }

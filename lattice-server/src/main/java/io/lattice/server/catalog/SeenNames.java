@@ -124,7 +124,7 @@ public final class SeenNames implements FormerNames {
                 .forEach(names::remove);
         if (!newOwners.containsAll(reused.keySet())) {
             LOG.warn(
-                    "the tenants {} have returned with none of their former identities, and are not served: `lattice status` says what to do",
+                    "the tenants {} are not served: they were removed and defined again with none of their former identities, so the existing data may belong to someone else. Run \"lattice status\" to see what to do.",
                     reused.keySet());
         }
         newOwners = reused.keySet();
@@ -231,7 +231,7 @@ public final class SeenNames implements FormerNames {
             }
         } catch (IOException e) {
             LOG.error(
-                    "the names cannot be kept on the disk: a restart may forget a tenant's former owner",
+                    "cannot save the names of removed tenants to disk, so after a restart this node may not notice that a name has a new owner",
                     e);
         }
     }

@@ -56,7 +56,7 @@ public final class StaleCopies implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-stale-copies"),
                     () -> PAUSE,
                     this::round,
-                    e -> LOG.warn("the groups are asked again for later copies", e));
+                    e -> LOG.warn("cannot ask the other groups whether they have newer copies of this node's tenants; will retry", e));
 
     /// The folders that a restore has left for this start. A group among them was restored to the same point
     /// as this node's groups, so nothing waits for it.
@@ -172,7 +172,7 @@ public final class StaleCopies implements AutoCloseable {
                     others.removeAll(told.keySet());
                     if (!others.equals(awaited.put(group, others)) && !others.isEmpty()) {
                         LOG.warn(
-                                "group {} serves no tenant until the groups {} respond: `lattice status` says what to do",
+                                "group {} serves no tenants until the groups {} respond, because they may have newer copies of its tenants. Run \"lattice status\" to see what to do.",
                                 group,
                                 others);
                     }
@@ -292,7 +292,7 @@ public final class StaleCopies implements AutoCloseable {
             file.write(ComparedLogs.newBuilder().putAllLogIds(compared).build());
         } catch (IOException e) {
             LOG.error(
-                    "the compared logs cannot be kept on the disk: a restart waits for the other groups",
+                    "cannot save the result of comparing tenants with the other groups, so after a restart this node will wait for those groups again",
                     e);
         }
         uncompared.remove(group, logId);

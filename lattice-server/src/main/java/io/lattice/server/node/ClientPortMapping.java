@@ -109,8 +109,7 @@ final class ClientPortMapping {
         int configured = config.grpc().maxConnections();
         if (possible < configured) {
             LOG.warn(
-                    "this process may have {} files open (ulimit -n), so it takes {} connections of"
-                            + " clients and not {}, as listeners.grpc.max_connections says",
+                    "the limit on open files (ulimit -n) is {}, so this node accepts only {} client connections, although listeners.grpc.max_connections is {}. Raise the limit to accept more.",
                     files.limit(),
                     possible,
                     configured);

@@ -100,7 +100,7 @@ final class ClusterAccess implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-balance"),
                     () -> BALANCE_PAUSE,
                     this::balance,
-                    e -> LOG.warn("balancing is tried again", e));
+                    e -> LOG.warn("automatic balancing of tenants failed; will retry", e));
 
     /// The groups of this node. There are none until [#offer].
     private volatile @Nullable HostedGroups groups;

@@ -32,7 +32,7 @@ final class CopyGuard {
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final Duration REMINDER = Duration.ofSeconds(10);
     private static final String DRILL =
-            "For a drill, restore with --single-group, and leave cluster.join and the control plane out";
+            "If this is a restore drill, restore with --single-group, and configure neither cluster.join nor a control plane.";
 
     private final long process = ThreadLocalRandom.current().nextLong();
     private final LatticeConfig config;
@@ -97,7 +97,7 @@ final class CopyGuard {
                         .filter(this::isOriginal)
                         .findAny()
                         .map(original ->
-                                "this node waits: found that its directories are a copy of those of the running node %s; allowed one process for each node"
+                                "waiting to start: this node's directories are a copy of those of node %s, which is still running. Stop one of the two"
                                         .formatted(original.getNodeId())));
     }
 
@@ -136,19 +136,19 @@ final class CopyGuard {
         }
         if (found.stream().anyMatch(node -> !node.getNodeId().isEmpty())) {
             return Optional.of(
-                    "this node waits: found another process at %s, where the cluster lists node %s; allowed only this one"
+                    "waiting to start: another process responds at %s, the address that the cluster has for node %s. Stop that process if this one replaces it"
                             .formatted(address, nodeId));
         }
         String configured = config.cluster().raftAddress().toString();
         if (restored && !configured.equals(address)) {
             return Optional.of(
-                    "this restored node waits: found cluster.raft_address %s; allowed %s, where the cluster lists node %s"
-                            .formatted(configured, address, nodeId));
+                    "waiting to start: cluster.raft_address is %s, but the restored cluster expects node %s at %s. Start this restored copy with that address"
+                            .formatted(configured, nodeId, address));
         }
         return restored && !found.isEmpty()
                 ? Optional.of(
-                        "this restored node waits: found that no node reaches it at %s; allowed the machine that has the address of node %s"
-                                .formatted(address, nodeId))
+                        "waiting to start: the other nodes cannot reach %s at %s. Start this restored copy on the machine that has that address"
+                                .formatted(nodeId, address))
                 : Optional.empty();
     }
 
@@ -167,7 +167,7 @@ final class CopyGuard {
                     .filter(groups::isStranger)
                     .findFirst()
                     .map(node ->
-                            "group %s waits: found its member %s in another life of the cluster; allowed nodes that were restored with this one"
+                            "waiting to start group %s: its member %s belongs to a different copy of this cluster, such as the cluster before a restore. All members must come from the same restore"
                                     .formatted(group, node.getNodeId()));
         });
     }

@@ -55,7 +55,7 @@ final class GroupTasks {
                 new LeaseTicker(
                         raft,
                         scheduler,
-                        e -> ProcessHalt.halt("the ticker of the leases failed", e));
+                        e -> ProcessHalt.halt("the lease expiry timer failed", e));
         this.spaceKeeper =
                 new SpaceKeeper(raft, new SpaceReclaimer(raft), residents, headers::memberId);
         this.corruptionCheck =
@@ -65,7 +65,7 @@ final class GroupTasks {
                         residents,
                         node.threads().fairScans(),
                         RaftMapping.corruptionCheck(config),
-                        e -> ProcessHalt.halt("the comparison of the members failed", e));
+                        e -> ProcessHalt.halt("the corruption check between members failed", e));
         this.ready =
                 readiness
                         .ready()
@@ -86,7 +86,7 @@ final class GroupTasks {
         SetbackRecorder setbacks = new SetbackRecorder(raft, residents);
         PeriodicTask measuring =
                 node.vital(
-                        "the measuring of what tenants store",
+                        "measuring the tenants' storage use",
                         SpaceKeeper.POLL_PAUSE,
                         spaceKeeper::poll);
         raft.pollAfterChanges(measuring, SpaceKeeper.WRITING_PAUSE);
@@ -95,9 +95,9 @@ final class GroupTasks {
                 node.logged("the check of adoptions", GroupAdoptions.POLL_PAUSE, adoptions::poll),
                 measuring,
                 node.vital("the automatic compaction", AutoCompactor.POLL_PAUSE, compactor::poll),
-                node.vital("the check of the backups' holds", HoldKeeper.POLL_PAUSE, holds::poll),
+                node.vital("the check of the history that is kept for backups", HoldKeeper.POLL_PAUSE, holds::poll),
                 node.logged(
-                        "the recording of setbacks", SetbackRecorder.POLL_PAUSE, setbacks::poll));
+                        "recording clock jumps", SetbackRecorder.POLL_PAUSE, setbacks::poll));
     }
 
     /// Returns the tenants that own the data in their keyspace. One owner's policies must not

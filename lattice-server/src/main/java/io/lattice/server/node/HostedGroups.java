@@ -228,9 +228,7 @@ final class HostedGroups {
         int had = groups.size() + opening.size();
         if (had >= groupsMax) {
             LOG.error(
-                    "group {} is not opened: limits.groups_max: this node has {} groups; allowed {}"
-                            + " (raise the limit if the machine has memory, threads and files for more,"
-                            + " or give groups to other nodes)",
+                    "cannot open group {}: this node already has {} groups, and limits.groups_max is {}. Raise the limit if the machine has enough memory, threads and file descriptors, or move groups to other nodes.",
                     name,
                     had,
                     groupsMax);
@@ -317,7 +315,7 @@ final class HostedGroups {
         if (closed) {
             LOG.debug("group {} was being opened when the node stopped", name, failure);
         } else {
-            LOG.error("group {} can't be opened before this node is restarted", name, failure);
+            LOG.error("cannot open group {}. Fix the cause and restart this node, which does not try again until then.", name, failure);
         }
     }
 
@@ -365,7 +363,7 @@ final class HostedGroups {
             }
         } catch (RuntimeException e) {
             // The Ratis division may close concurrently. The next poll retries soon.
-            LOG.warn("the members of group {} could not be reconciled", group.name(), e);
+            LOG.warn("cannot bring the members of group {} in line with its configured nodes; will retry", group.name(), e);
         }
     }
 
@@ -383,7 +381,7 @@ final class HostedGroups {
                     group,
                     () ->
                             LOG.info(
-                                    "left group {}: what this node had of it is in {}, which the erasure of a tenant does not reach",
+                                    "left group {}. This node's data of that group is now in {}. Erasing a tenant does not delete it from there.",
                                     group.name(),
                                     host.leave(group.member())));
         } else {
@@ -446,7 +444,7 @@ final class HostedGroups {
             closing.close();
             done = true;
         } catch (IOException | RuntimeException e) {
-            LOG.error("group {} was not closed: restart this node", name, e);
+            LOG.error("cannot close group {}. Restart this node.", name, e);
         }
         synchronized (this) {
             leaving.remove(name);
@@ -476,7 +474,7 @@ final class HostedGroups {
         try {
             placements = Placement.of(node.config(), manifest);
         } catch (IOException e) {
-            LOG.warn("this node keeps its groups {}: {}", groups.keySet(), e.getMessage());
+            LOG.warn("cannot apply the new manifest, so this node keeps its groups {}: {}", groups.keySet(), e.getMessage());
             return;
         }
         Set<String> others = new HashSet<>(groups.keySet());

@@ -103,8 +103,7 @@ public final class LatticeNode {
     private void stopRemoved() {
         removed = true;
         LOG.error(
-                "node {} was removed from the cluster: it stops; to add it again as a new member,"
-                        + " move {} and {} aside",
+                "node {} was removed from the cluster, and is stopping. To add it again as a new member, first move {} and {} aside.",
                 config.cluster().nodeId(),
                 config.paths().walDir(),
                 config.paths().dataDir());

@@ -23,9 +23,7 @@ public final class MemoryBudget {
         long allowed = budgetBytes / BUDGET_PER_HEAP;
         if (budgetBytes > 0 && heapBytes >= allowed + ROUNDING_BYTES) {
             throw new IOException(
-                    ("limits.memory_bytes is %d, which allows a heap of %d MiB; found %d MiB. Remove"
-                                    + " -Xmx from LATTICE_JAVA_OPTS. If there is none, give the budget"
-                                    + " in the variable LATTICE_LIMITS_MEMORY_BYTES")
+                    "limits.memory_bytes is %d, which allows a heap of %d MiB, but the Java heap is %d MiB. Remove -Xmx from LATTICE_JAVA_OPTS. If it has no -Xmx, set the limit in the environment variable LATTICE_LIMITS_MEMORY_BYTES."
                             .formatted(budgetBytes, allowed >> 20, heapBytes >> 20));
         }
     }

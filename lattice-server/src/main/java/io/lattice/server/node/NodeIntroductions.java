@@ -50,7 +50,7 @@ final class NodeIntroductions implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-introductions"),
                     () -> PAUSE,
                     this::poll,
-                    e -> LOG.warn("the other nodes are asked again for their certificates", e));
+                    e -> LOG.warn("cannot ask the other nodes for their certificates; will retry", e));
 
     // Accessed only by the thread.
     private final Map<Manifest.Replica, Introduction> heard = new HashMap<>();

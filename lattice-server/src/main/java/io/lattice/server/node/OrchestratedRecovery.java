@@ -54,7 +54,7 @@ public record OrchestratedRecovery(
                 }
             }
             report.accept(
-                    "this node joins the recovered cluster. Its former directories end with "
+                    "this node joins the recovered cluster; its old directories were renamed with the suffix "
                             + suffix);
         }
     }
@@ -63,7 +63,7 @@ public record OrchestratedRecovery(
         List<PeerAddress> others = RaftMapping.otherPeers(config.cluster());
         if (others.stream().noneMatch(peer -> peer.nodeId().equals(survivor))) {
             throw new IOException(
-                    "the survivor %s is not among this node's cluster.peers".formatted(survivor));
+                    "cannot recover from node %s: it is not listed in this node's cluster.peers".formatted(survivor));
         }
         report.accept(
                 "waiting until the cluster that is recovered from %s has a leader"

@@ -76,7 +76,7 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     /// Returns the error of a node that has no group to open.
     static IOException noPlace(LatticeConfig config, Manifest manifest) {
         return new IOException(
-                "the manifest has no place for node %s: found replicas of groups %s; allowed a group with a replica of that node id (cluster.node_id), or a node that `lattice node add` has added"
+                "the manifest has no place for node %s: it is a member of none of the groups %s. Check cluster.node_id, or add the node with \"lattice node add\"."
                         .formatted(
                                 config.cluster().nodeId(),
                                 new TreeSet<>(manifest.groups().keySet())));
@@ -133,7 +133,7 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
                 && given != 0
                 && given != majority) {
             throw new IOException(
-                    "durability.quorum_size: found %d; allowed %d, the majority of the %d voter(s) of group %s in the manifest (or leave the key out)"
+                    "invalid value %d for durability.quorum_size: expected %d, the majority of the %d voter(s) of group %s in the manifest. Correct the key, or remove it."
                             .formatted(given, majority, voters, group));
         }
     }

@@ -229,8 +229,8 @@ final class RaftMapping {
         HostPort address = HostPort.parse(replica.raftAddress());
         if (address == null) {
             throw new IllegalArgumentException(
-                    "node %s: found Raft address %s; allowed host:port"
-                            .formatted(replica.nodeId(), replica.raftAddress()));
+                    "invalid Raft address \"%s\" for node %s: expected host:port"
+                            .formatted(replica.raftAddress(), replica.nodeId()));
         }
         return address;
     }

@@ -38,8 +38,8 @@ final class RequestSize {
         if (bytesMax(config) < wanted) {
             LOG.warn(
                     "requests above {} bytes are refused: limits.request_bytes (--max-request-bytes)"
-                            + " is {}, which needs a heap of {} MiB; found {} MiB"
-                            + " (see limits.memory_bytes)",
+                            + " is {}, which needs a heap of {} MiB, but the heap is {} MiB."
+                            + " Give the node more memory (limits.memory_bytes), or lower limits.request_bytes.",
                     bytesMax(config),
                     wanted,
                     Math.ceilDiv((long) wanted * HEAP_FACTOR, 1 << 20),

@@ -38,7 +38,7 @@ final class Rollback implements AutoCloseable {
             try {
                 opened.pop().close();
             } catch (Exception e) {
-                LOG.warn("a part of the node was not closed after the failed start", e);
+                LOG.warn("cannot close a component of the node after the failed start", e);
             }
         }
         if (interrupted) {

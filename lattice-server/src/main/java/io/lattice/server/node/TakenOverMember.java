@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path store, Path log) {
     private static final Logger LOG = LoggerFactory.getLogger(TakenOverMember.class);
     private static final String FETCHES =
-            "the other members have taken over the cluster: this member fetches their data";
+            "the other members have already migrated from etcd: this member fetches their data";
     private static final int KEYSPACE =
             StandaloneManifest.keyspace(StandaloneManifest.FIRST_TENANT);
 
@@ -131,17 +131,17 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
     private void requireSettledMember() throws IOException {
         if (etcd.changesMembers()) {
             throw new IOException(
-                    "its log has a change of members that may not be committed. Start etcd again on all members, wait until etcdctl member list is right, and stop them");
+                    "etcd's log has a membership change that may not be committed. Start etcd again on all members, wait until \"etcdctl member list\" is correct, and then stop them.");
         }
         EtcdMember self = etcd.self().orElse(null);
         if (self == null || self.name().isEmpty()) {
             throw new IOException(
-                    "member %x was removed from its cluster, or had not finished joining it. Move member/ aside, and start with --initial-cluster-state=existing as an added member"
+                    "member %x was removed from its cluster, or had not finished joining it. Move member/ aside, and start it as a newly added member with --initial-cluster-state=existing."
                             .formatted(etcd.memberId()));
         }
         if (!nodeId(self).equals(config.cluster().nodeId())) {
             throw new IOException(
-                    "--name: found %s; allowed %s, whose data this is"
+                    "--name is %1$s, but this data directory belongs to etcd member %2$s. Start with --name=%2$s."
                             .formatted(config.cluster().nodeId(), self.name()));
         }
     }
@@ -171,7 +171,7 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
             HostPort address = address(member);
             if (address == null) {
                 throw new IOException(
-                        "found the peer URL %s; allowed http://HOST:PORT or https://HOST:PORT"
+                        "unsupported peer URL %s in etcd's member list: expected http://HOST:PORT or https://HOST:PORT"
                                 .formatted(member.getPeerUrls(0)));
             }
             if (!member.getNodeId().isEmpty()) {

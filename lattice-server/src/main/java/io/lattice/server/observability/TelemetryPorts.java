@@ -17,7 +17,7 @@ public record TelemetryPorts(
         plain = List.copyOf(plain);
         secured = List.copyOf(secured);
         if (tls == null && !secured.isEmpty()) {
-            throw new IllegalArgumentException("found addresses for TLS without certificates");
+            throw new IllegalArgumentException("TLS addresses are given for the metrics port, but no certificates");
         }
     }
 

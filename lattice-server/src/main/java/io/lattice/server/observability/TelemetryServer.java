@@ -148,8 +148,8 @@ final class TelemetryServer implements AutoCloseable {
         try {
             body = make(page, exchange);
         } catch (RuntimeException e) {
-            LOG.warn("{} can't be made", exchange.getRequestURI(), e);
-            answer(exchange, 500, "text/plain; charset=utf-8", "this page can't be made\n", head);
+            LOG.warn("cannot generate the page {}", exchange.getRequestURI(), e);
+            answer(exchange, 500, "text/plain; charset=utf-8", "this page could not be generated; the node's log has the cause\n", head);
             return;
         }
         answer(exchange, 200, page.contentType(), body, head);

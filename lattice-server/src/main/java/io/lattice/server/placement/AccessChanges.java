@@ -52,19 +52,19 @@ public final class AccessChanges {
         if (administrators.isEmpty() || administrators.size() > ADMINISTRATORS_MAX) {
             throw ClusterCatalog.refusal(
                     Status.INVALID_ARGUMENT,
-                    "found %d administrators; allowed 1 to %d"
+                    "cannot close the cluster with %d administrators. Name 1 to %d with --admin."
                             .formatted(administrators.size(), ADMINISTRATORS_MAX));
         }
         if (caller.client().identities().isEmpty()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found a caller without a client certificate, which a closed cluster would lock out; allowed a call over TLS with the certificate of one of the administrators");
+                    "cannot close the cluster: you are connected without a client certificate, so you would be locked out. Connect over TLS with the certificate of one of the administrators.");
         }
         if (!caller.client()
                 .isIn(Sets.union(Set.copyOf(administrators), caller.rules().identities()))) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the administrators %s, which leave out the caller's own certificate, with the identities %s; allowed a list with one of those identities"
+                    "cannot close the cluster: the administrators %s do not include your own certificate, so you would lose your administrator rights. Add one of its identities %s with --admin."
                             .formatted(
                                     administrators.stream().map(ClusterCatalog::quote).toList(),
                                     new TreeSet<>(caller.client().identities())));

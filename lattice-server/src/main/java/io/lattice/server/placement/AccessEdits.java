@@ -36,12 +36,12 @@ public record AccessEdits(Supplier<Tenants> tenants, NodeIdentities nodes, Strin
         if (!administers(caller, earlier)) {
             throw ClusterCatalog.refusal(
                     Status.PERMISSION_DENIED,
-                    "found a certificate that is no longer an administrator's; allowed an administrator");
+                    "your certificate no longer has administrator rights. Use the certificate of a current administrator.");
         }
         if (!administers(caller, edited)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found a change that would take an administrator's rights from the caller's own certificate, with the identities %s; allowed once `lattice cluster close --admin` has named one of them"
+                    "this change would take the administrator rights away from your own certificate. First make one of its identities %s an administrator with \"lattice cluster close --admin\"."
                             .formatted(new TreeSet<>(caller.client().identities())));
         }
     }
@@ -58,7 +58,7 @@ public record AccessEdits(Supplier<Tenants> tenants, NodeIdentities nodes, Strin
                         if (nodes.contains(identity) && !before.contains(identity)) {
                             throw ClusterCatalog.refusal(
                                     Status.INVALID_ARGUMENT,
-                                    "found the identity %s, which a node's certificate has; allowed an identity that only the tenant's clients have"
+                                    "cannot give the identity %s to a tenant, because a node's certificate has it. Use an identity that only the tenant's clients have."
                                             .formatted(ClusterCatalog.quote(identity)));
                         }
                     }

@@ -1,6 +1,7 @@
 package io.lattice.server.placement;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
@@ -20,6 +21,7 @@ import io.lattice.proto.peer.GroupState;
 import io.lattice.proto.peer.NodeState;
 import io.lattice.proto.store.Move;
 import io.lattice.proto.store.Residence;
+import io.lattice.server.config.NameDistance;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.move.Mover;
 import io.lattice.statemachine.txn.RefusalException;
@@ -146,7 +148,7 @@ public final class ClusterCatalog {
             editing.unlock();
         }
         throw Status.ABORTED
-                .withDescription("lattice: others keep changing the catalog: nothing was changed")
+                .withDescription("lattice: nothing was changed, because other commands kept changing the catalog of tenants, groups and nodes. Run this command again.")
                 .asRuntimeException();
     }
 
@@ -211,8 +213,8 @@ public final class ClusterCatalog {
     static StatusRuntimeException notUpgraded(String obstacle) {
         return refusal(
                 Status.FAILED_PRECONDITION,
-                "found %s; allowed feature level %d, which the cluster reaches soon after all its nodes run this version without upgrade.held_level"
-                        .formatted(obstacle, FeatureLevel.IDENTITIES));
+                "this command needs feature level %d on all nodes, but %s. The cluster reaches that level soon after all its nodes are running this version without upgrade.held_level."
+                        .formatted(FeatureLevel.IDENTITIES, obstacle));
     }
 
     /// Names a group or a node that is not known to have [FeatureLevel#IDENTITIES], or returns null.
@@ -232,10 +234,10 @@ public final class ClusterCatalog {
         for (String group : asked) {
             GroupState state = states.get(group);
             if (state == null) {
-                return "no response from group " + group;
+                return "group " + group + " does not respond";
             }
             if (state.getFeatureLevel() < FeatureLevel.IDENTITIES) {
-                return "group %s at feature level %d".formatted(group, state.getFeatureLevel());
+                return "group %s is at feature level %d".formatted(group, state.getFeatureLevel());
             }
             state.getVotersList().forEach(unproven::remove);
             state.getListenersList().forEach(unproven::remove);
@@ -244,13 +246,13 @@ public final class ClusterCatalog {
         for (String id : unproven.keySet()) {
             NodeState node = nodes.get(id);
             if (node == null && Collections.disjoint(lost, NodeChanges.groupsOf(manifest, id))) {
-                return "no response from node " + id;
+                return "node " + id + " does not respond";
             }
             if (node != null && node.getFeatureLevel() < FeatureLevel.IDENTITIES) {
-                return "an older version on node " + id;
+                return "node " + id + " runs an older version";
             }
             if (node != null && node.getHeldBelowIdentities()) {
-                return "a held feature level on node " + id;
+                return "upgrade.held_level keeps node " + id + " below it";
             }
         }
         return null;
@@ -274,15 +276,16 @@ public final class ClusterCatalog {
 
     /// Describes a group that an operation needs. Only a group with a majority responds.
     ///
-    /// @param allowed what the refusal says is allowed, if the group does not respond
-    GroupState require(String group, List<Integer> keyspaces, String allowed)
+    /// @param operation the subject of a sentence in the refusal, such as "Moving a tenant"
+    GroupState require(String group, List<Integer> keyspaces, String operation)
             throws InterruptedException {
         try {
             return groups.describe(group, keyspaces, CALL_TIMEOUT);
         } catch (StatusRuntimeException e) {
+            String cause = CharMatcher.is('.').trimTrailingFrom(String.valueOf(e.getStatus().getDescription()));
             // With UNAVAILABLE, the client would go on trying for minutes.
             throw Status.FAILED_PRECONDITION
-                    .withDescription(e.getStatus().getDescription() + "; allowed " + allowed)
+                    .withDescription("%s. %s needs a working majority in group %s. Check its members with \"lattice status\", and try again. If the majority is lost for good, see docs/lost-majority.md.".formatted(cause, operation, group))
                     .withCause(e)
                     .asRuntimeException();
         }
@@ -308,9 +311,9 @@ public final class ClusterCatalog {
     }
 
     /// Does the same for an operation that needs one of the groups; see [#require].
-    NameSurvey survey(CatalogStore.Version seen, String name, String needed, String allowed)
+    NameSurvey survey(CatalogStore.Version seen, String name, String needed, String operation)
             throws InterruptedException {
-        GroupState state = require(needed, List.of(StandaloneManifest.keyspace(name)), allowed);
+        GroupState state = require(needed, List.of(StandaloneManifest.keyspace(name)), operation);
         GroupHandlers.requireUpgraded(needed, state.getFeatureLevel());
         NameSurvey found = survey(seen, name);
         found.groups().putIfAbsent(needed, state.getKeyspaces(0));
@@ -324,7 +327,7 @@ public final class ClusterCatalog {
         } catch (RefusalException e) {
             throw Status.ABORTED
                     .withDescription(
-                            "lattice: group %s has refused a change of the tenant %s: %s"
+                            "lattice: group %s refused a change to tenant %s: %s"
                                     .formatted(group, name, e.refusal().text()))
                     .withCause(e)
                     .asRuntimeException();
@@ -359,7 +362,7 @@ public final class ClusterCatalog {
     static StatusRuntimeException changedMeanwhile(String name) {
         return refusal(
                 Status.ABORTED,
-                "somebody else has changed the tenant %s meanwhile: nothing was changed"
+                "nothing was changed, because someone else changed tenant %s while this command ran. Run it again."
                         .formatted(name));
     }
 
@@ -367,21 +370,27 @@ public final class ClusterCatalog {
     static TenantDocument tenant(DocumentDraft draft, String name) {
         TenantDocument document = draft.tenants().get(name);
         if (document == null) {
-            throw refusal(
-                    Status.NOT_FOUND,
-                    "found the tenant %s; allowed one that `lattice tenant list` shows"
-                            .formatted(quote(name)));
+            throw unknownTenant(name, draft.tenants().keySet());
         }
         return document;
     }
 
     static void requireGroup(DocumentDraft draft, String group) {
         if (!draft.groupNames().contains(group)) {
-            throw refusal(
-                    Status.NOT_FOUND,
-                    "found the group %s; allowed %s"
-                            .formatted(quote(group), String.join(", ", draft.groupNames())));
+            throw unknown("group", group, draft.groupNames(), "The groups are " + String.join(", ", draft.groupNames()));
         }
+    }
+
+    /// Returns the error for a name that no tenant has. It may reveal another tenant's name, so it is only for administrators.
+    public static StatusRuntimeException unknownTenant(String name, Collection<String> tenants) {
+        return unknown("tenant", name, tenants, "Run \"lattice tenant list\" to see the tenants");
+    }
+
+    /// Returns the error for an unknown name, which ends with a similar name or else with a hint.
+    static StatusRuntimeException unknown(String kind, String name, Collection<String> names, String hint) {
+        // The cost of the comparison grows with the length, which the client chooses.
+        String suggestion = name.length() > NAME_CHARS_MAX ? "" : NameDistance.suggestion(name, names);
+        return refusal(Status.NOT_FOUND, "there is no %s %s%s".formatted(kind, quote(name), suggestion.isEmpty() ? ". " + hint + "." : suggestion));
     }
 
     /// Quotes a name that a client has sent, for an error message.

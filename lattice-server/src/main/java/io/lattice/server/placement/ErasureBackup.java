@@ -25,7 +25,7 @@ record ErasureBackup(
         SavedTenants savedTenants,
         String tenant,
         String group) {
-    static final String ALLOWED = "an erasure in a group that has a majority";
+    static final String OPERATION = "Erasing a tenant's data";
 
     private static final Logger LOG = LoggerFactory.getLogger(ErasureBackup.class);
     private static final Duration SAVE_TIME = Duration.ofSeconds(4);
@@ -45,7 +45,7 @@ record ErasureBackup(
 
     /// Returns the warning for an erasure whose mark could not be written.
     static String unmarked(String tenant, @Nullable String cause) {
-        return "the backup does not know of the erasure (%s). `lattice backup prune` deletes the data of %s only after you repeat `lattice tenant erase %2$s` without this warning"
+        return "the erasure could not be recorded in the backup (%s), so \"lattice backup prune\" will not delete the data of %s until you repeat \"lattice tenant erase %2$s\" and it succeeds without this warning"
                 .formatted(cause, tenant);
     }
 
@@ -62,7 +62,7 @@ record ErasureBackup(
     private static List<String> warnings(KeyspaceState state) {
         return isBehind(state)
                 ? List.of(
-                        "the backup ends at revision %d of %d"
+                        "the backup lacks the tenant's last changes: it ends at revision %d of %d"
                                 .formatted(state.getBackupRevision(), state.getRevision()))
                 : List.of();
     }
@@ -96,7 +96,7 @@ record ErasureBackup(
     }
 
     private KeyspaceState describe() throws InterruptedException {
-        return catalog.require(group, List.of(StandaloneManifest.keyspace(tenant)), ALLOWED)
+        return catalog.require(group, List.of(StandaloneManifest.keyspace(tenant)), OPERATION)
                 .getKeyspaces(0);
     }
 }

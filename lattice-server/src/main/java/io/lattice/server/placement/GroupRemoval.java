@@ -38,7 +38,7 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                 names.contains(StandaloneManifest.GROUP)
                         ? StandaloneManifest.GROUP
                         : names.getFirst())) {
-            throw refusal("found the first group, %s; allowed any other group".formatted(name));
+            throw refusal("cannot remove group %s: the cluster's first group can never be removed".formatted(name));
         }
         if (!names.contains(name) && catalog.former().wasRemoved(NameRecord.Kind.GROUP, name)) {
             return RemoveGroupResponse.getDefaultInstance();
@@ -92,7 +92,7 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
         if (tenants.isEmpty()) {
             return;
         }
-        String found =
+        String held =
                 "%d tenant(s) in group %s (%s)"
                         .formatted(
                                 tenants.size(),
@@ -103,8 +103,8 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                                                 0, Math.min(tenants.size(), NAMED_TENANTS_MAX))));
         if (survey.groups().containsKey(name)) {
             throw refusal(
-                    "found %s, which has a majority; allowed a group whose tenants `lattice tenant move` has taken away, and in which `lattice tenant list` shows no stale copy"
-                            .formatted(found));
+                    "cannot remove the group: there is still data of %s. Move the tenants away with \"lattice tenant move\", and erase any stale copy that \"lattice tenant list\" shows in this group."
+                            .formatted(held));
         }
         // The probes outlast an election. This node makes one too.
         List<String> reaching =
@@ -121,13 +121,13 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                         .toList();
         if (!reaching.isEmpty()) {
             throw refusal(
-                    "found %s, which has a majority and responds to %s; allowed a group that no node reaches"
-                            .formatted(found, String.join(", ", reaching)));
+                    "cannot remove the group: there is still data of %s, and the group is not lost. It has a majority and responds to %s. Check the network between this node and the group."
+                            .formatted(held, String.join(", ", reaching)));
         }
         if (!request.getLost()) {
             throw refusal(
-                    "found %s, which does not respond; allowed an empty group, or --lost to give up its data"
-                            .formatted(found));
+                    "cannot remove the group: there is still data of %s, and the group does not respond. Bring it back and move the tenants away, or pass --lost to give up their data."
+                            .formatted(held));
         }
     }
 
@@ -146,7 +146,7 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                 catalog.require(
                         document.getGroup(),
                         List.of(StandaloneManifest.keyspace(tenant.getName())),
-                        "a removal once the move of tenant %s can be cancelled"
+                        "The move of tenant %s must be cancelled first, which"
                                 .formatted(tenant.getName()));
         return !Keyspace.isResident(source.getKeyspaces(0).getResidence());
     }
@@ -158,7 +158,7 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                         : request.getTo();
         if (!survey.groups().containsKey(target)) {
             throw refusal(
-                    "--to: found %s; allowed a group that responds: %s"
+                    "cannot place the lost tenants in group %s: it does not exist or does not respond. Pass one of the responding groups with --to: %s."
                             .formatted(
                                     ClusterCatalog.quote(target),
                                     String.join(", ", new TreeSet<>(survey.groups().keySet()))));

@@ -56,7 +56,7 @@ final class MoveJob implements MoveGroups {
                 if (System.nanoTime() - progressNanos > STALL_MAX.toNanos()) {
                     progressNanos = System.nanoTime();
                     mover.cancel(
-                            "group %s has taken nothing for %d s"
+                            "group %s accepted no data for %d s"
                                     .formatted(target, STALL_MAX.toSeconds()));
                 }
                 mover.run(new MoveResults(source.catalog(), keyspace, epoch));
@@ -74,7 +74,7 @@ final class MoveJob implements MoveGroups {
         if (move.getFailure().isEmpty()) {
             LOG.info("tenant {} has moved to group {}", tenant, target);
         } else {
-            LOG.warn("tenant {} stays in group {}: {}", tenant, source.name(), move.getFailure());
+            LOG.warn("the move did not complete, so tenant {} stays in group {}: {}", tenant, source.name(), move.getFailure());
         }
     }
 
@@ -107,7 +107,7 @@ final class MoveJob implements MoveGroups {
                     atSource(
                             Mover.cancellation(
                                     epoch,
-                                    "the history that the move holds has taken the tenant over its storage quota"));
+                                    "the history that had to be kept during the move put the tenant over its storage quota"));
         }
         Residence residence = source.groups().step(target, keyspace, step, timeout);
         if (step.hasCopy() || residence.getLeftovers()) {

@@ -64,7 +64,7 @@ public final class MoveRequests {
                 && !found.groups().keySet().containsAll(documents.groupNames())) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found group %s restored or forced, and responses only from %s; allowed a move once all groups respond"
+                    "cannot move the tenant yet: group %s was restored or went through a forced recovery, and must first compare its tenants with all other groups. Only the groups %s respond. Try again when all groups respond."
                             .formatted(document.getGroup(), found.groups().keySet()));
         }
         requireMovable(name, where.route(), original);
@@ -97,7 +97,7 @@ public final class MoveRequests {
         if (!pending.isEmpty() && !pending.equals(target)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s moving to %s; allowed one move at a time (--cancel ends that one)"
+                    "tenant %1$s is already moving to group %2$s. Wait for the move, or cancel it with \"lattice tenant move %1$s --cancel\"."
                             .formatted(name, pending));
         }
         return pending.isEmpty() && !document.getGroup().equals(target);
@@ -109,7 +109,7 @@ public final class MoveRequests {
                 catalog.require(
                         group,
                         List.of(StandaloneManifest.keyspace(name)),
-                        "a move between groups that have a majority");
+                        "Moving a tenant");
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
         return state;
     }
@@ -118,14 +118,14 @@ public final class MoveRequests {
         if (state.getResidence().hasAdoption() || state.getResidence().getClosed()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which is adopting an etcd or has cancelled that; allowed a tenant after `lattice adopt finish`"
+                    "cannot move tenant %s: it is adopting an etcd cluster, or its adoption was cancelled. It can be moved after an adoption has been completed with \"lattice adopt finish\"."
                             .formatted(name));
         }
         if (state.getResidence().getState() == Residence.State.ARRIVING
                 || !route.leadsTo(state.getResidence())) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which is being restored or is a standby; allowed a tenant that serves clients"
+                    "cannot move tenant %s: it is being restored or is a standby. Move it once it serves clients."
                             .formatted(name));
         }
     }
@@ -143,8 +143,8 @@ public final class MoveRequests {
             if (node.getFreeBytes() < needed) {
                 throw ClusterCatalog.refusal(
                         Status.FAILED_PRECONDITION,
-                        "group %s has no room: found %d free bytes on node %s; allowed %d or more"
-                                .formatted(group, node.getFreeBytes(), node.getNodeId(), needed));
+                        "not enough disk space in group %s: node %s has %d bytes free, and the move needs %d. Free space on that node, or choose another group."
+                                .formatted(group, node.getNodeId(), node.getFreeBytes(), needed));
             }
         }
     }
@@ -173,7 +173,7 @@ public final class MoveRequests {
             }
             throw Status.FAILED_PRECONDITION
                     .withDescription(
-                            "lattice: it is too late to cancel: group %s has given the tenant %s up"
+                            "lattice: it is too late to cancel the move: group %s has already handed tenant %s over to the target group"
                                     .formatted(document.getGroup(), name))
                     .withCause(e)
                     .asRuntimeException();

@@ -114,7 +114,7 @@ public final class NodeChanges {
                                 && !(sameId && moved)) {
                             throw ClusterCatalog.refusal(
                                     Status.ALREADY_EXISTS,
-                                    "found the node %s at %s; allowed an id and an address that no other node has, or a node that now runs only at its new address. A member of g1 moves with `etcdctl member update`"
+                                    "node %s is already registered at %s. A new node needs an id and an address of its own. To change a node's address, first run it only at the new address, and then repeat this command. For a member of group g1, use \"etcdctl member update\" instead."
                                             .formatted(node.nodeId(), node.raftAddress()));
                         }
                     }
@@ -196,7 +196,7 @@ public final class NodeChanges {
         GroupDocument document = groupDocument(read.draft(), name);
         List<Manifest.Replica> wanted = voters(read, ids);
         GroupState state =
-                catalog.require(name, List.of(), "a change of a group that has a majority");
+                catalog.require(name, List.of(), "Changing a group's nodes");
         boolean caughtUp = state.getVotersList().containsAll(ids);
         GroupDocument next =
                 withVoters(document, wanted, caughtUp ? List.of() : state.getVotersList());
@@ -219,7 +219,7 @@ public final class NodeChanges {
                         done
                                 ? ""
                                 : (caughtUp
-                                                ? "group %s to release its former nodes"
+                                                ? "group %s to remove its former nodes"
                                                 : "the new nodes to catch up with group %s")
                                         .formatted(name))
                 .build();
@@ -231,7 +231,7 @@ public final class NodeChanges {
         if (document == null) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the group %s, whose members `etcdctl member` changes; allowed any other group"
+                    "this command cannot change the members of group %s. Use \"etcdctl member add\" and \"etcdctl member remove\"."
                             .formatted(name));
         }
         return document;
@@ -287,7 +287,7 @@ public final class NodeChanges {
         if (ids.isEmpty() || ids.size() > VOTERS_MAX || ids.size() < nodes.size()) {
             throw ClusterCatalog.refusal(
                     Status.INVALID_ARGUMENT,
-                    "nodes: found %d, of which %d differ; allowed 1 to %d different nodes"
+                    "invalid list of nodes (%d given, %d distinct): expected 1 to %d nodes, each named once"
                             .formatted(nodes.size(), ids.size(), VOTERS_MAX));
         }
         return ids;
@@ -300,7 +300,7 @@ public final class NodeChanges {
                         || !ids.stream().allMatch(group::hasNode))) {
             throw ClusterCatalog.refusal(
                     Status.ALREADY_EXISTS,
-                    "found the name %s, which a group on other nodes has; allowed a name that is not in use"
+                    "group %1$s already exists on other nodes. Choose another name, or change its nodes with \"lattice group set %1$s\"."
                             .formatted(name));
         }
         return group != null;
@@ -316,11 +316,7 @@ public final class NodeChanges {
     static Manifest.Replica node(SortedMap<String, Manifest.Replica> known, String id) {
         Manifest.Replica node = known.get(id);
         if (node == null) {
-            throw ClusterCatalog.refusal(
-                    Status.NOT_FOUND,
-                    "found the node %s; allowed %s"
-                            .formatted(
-                                    ClusterCatalog.quote(id), String.join(", ", known.keySet())));
+            throw ClusterCatalog.unknown("available node", id, known.keySet(), "The available nodes are " + String.join(", ", known.keySet()));
         }
         return node;
     }
@@ -336,13 +332,13 @@ public final class NodeChanges {
             if (state == null) {
                 throw ClusterCatalog.refusal(
                         Status.FAILED_PRECONDITION,
-                        "found no response from node %s at %s; allowed nodes that are running"
+                        "node %s does not respond at %s. All nodes of the group must be running. Start it, or choose another node."
                                 .formatted(node.nodeId(), node.raftAddress()));
             }
             if (state.getFreeGroups() <= 0 && !isMember.test(node.nodeId())) {
                 throw ClusterCatalog.refusal(
                         Status.FAILED_PRECONDITION,
-                        "found node %s at its limits.groups_max; allowed nodes below that limit"
+                        "node %s cannot host another group: it has reached limits.groups_max. Raise that limit on the node, or choose another node."
                                 .formatted(node.nodeId()));
             }
         }

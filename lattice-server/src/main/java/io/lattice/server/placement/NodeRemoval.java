@@ -52,7 +52,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String 
                             catalog.require(
                                             group,
                                             List.of(),
-                                            "a removal from groups that have a majority (see docs/lost-majority.md)")
+                                            "Removing a node")
                                     .getStoredBytes());
                 }
             }
@@ -149,9 +149,9 @@ record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String 
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
                     to.isEmpty()
-                            ? "found no running node that could replace %s in group %s; allowed a removal once `lattice node add` has added one, or `lattice group set` has made the group smaller"
+                            ? "no running node can replace %s in group %s. Add one with \"lattice node add\", or make the group smaller with \"lattice group set\"."
                                     .formatted(id, name)
-                            : "--to: found %s; allowed a running node outside group %s that stays, and is below its limits.groups_max"
+                            : "node %s cannot be the replacement in group %s. Pass --to a running node that is not in that group, is not being removed, and is below its limits.groups_max."
                                     .formatted(ClusterCatalog.quote(to), name));
         }
         long needed = MoveRequests.neededBytes(storedBytes);
@@ -161,7 +161,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String 
                 .orElseThrow(() ->
                         ClusterCatalog.refusal(
                                 Status.FAILED_PRECONDITION,
-                                "found no node with room for group %s; allowed one with %d free bytes, or one that --to names"
+                                "no other node has enough disk space for group %s, which needs %d free bytes. Free some space, or name a replacement with --to, which skips this check."
                                         .formatted(name, needed)));
     }
 
@@ -186,7 +186,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String 
         } else if (!state.getVotersList().contains(id) && !state.getListenersList().contains(id)) {
             return null;
         }
-        return "group %s to release node %s".formatted(group, id);
+        return "group %s to remove node %s".formatted(group, id);
     }
 
     private boolean isSelf(Replica replica) {

@@ -78,7 +78,7 @@ record RevocationFence(ClusterCatalog catalog) {
         if (!exposed.isEmpty()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "the change is stored, but the nodes %s have not confirmed it, and may still admit revoked certificates to %d tenant(s): found that group %s could not record it for tenant %s; allowed a group with a majority, and a tenant that is served there and is not moving. Run the command again then"
+                    "the change is stored, but the nodes %s have not confirmed it, and may still admit revoked certificates to %d tenant(s). Group %s could not enforce it for tenant %s. Run the command again when that group has a majority, and the tenant is served there and is not moving."
                             .formatted(
                                     unconfirmed,
                                     exposed.size(),

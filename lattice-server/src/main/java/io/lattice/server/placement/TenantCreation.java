@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The methods block, and throw [StatusRuntimeException]. Thread-safe.
 public final class TenantCreation {
-    private static final String ALLOWED = "a tenant in a group that has a majority";
+    private static final String OPERATION = "Creating or restoring a tenant";
 
     private final ClusterCatalog catalog;
     private final GroupCalls groups;
@@ -115,7 +115,7 @@ public final class TenantCreation {
             if (!request.getKeepData()) {
                 throw ClusterCatalog.refusal(
                         Status.FAILED_PRECONDITION,
-                        "found data of a tenant %s %s; allowed another name, --keep-data to take that data over, or `lattice tenant erase %s` first"
+                        "data of an earlier tenant %s still exists %s. Choose another name, pass --keep-data to give that data to the new tenant, or delete it first with \"lattice tenant erase %s\"."
                                 .formatted(
                                         ClusterCatalog.quote(name),
                                         NameSurvey.describe(copies),
@@ -188,7 +188,7 @@ public final class TenantCreation {
             // The client repeats such a call for a few seconds, which outlasts an election.
             throw ClusterCatalog.refusal(
                     Status.UNAVAILABLE,
-                    "found no response from group %s, which may have the data of %s; allowed --keep-data once all groups respond, or with a --group that responds and has such data"
+                    "cannot use --keep-data: group %s does not respond, and may have the data of %s. Try again when all groups respond, or pass --group with a responding group that has the data."
                             .formatted(
                                     String.join(", ", silent),
                                     ClusterCatalog.quote(request.getName())));
@@ -206,7 +206,7 @@ public final class TenantCreation {
         if (named.size() != 1) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found data of a tenant %s %s; allowed --keep-data with a --group that has such data"
+                    "cannot tell which data to keep: tenant %s has data %s. Pass --keep-data with --group, and name a group that has the data."
                             .formatted(
                                     ClusterCatalog.quote(request.getName()),
                                     NameSurvey.describe(copies)));
@@ -224,7 +224,7 @@ public final class TenantCreation {
             throw inUse(name);
         }
         Whereabouts where =
-                catalog.locate(known, catalog.survey(read, name, known.getGroup(), ALLOWED));
+                catalog.locate(known, catalog.survey(read, name, known.getGroup(), OPERATION));
         if (known.getErasing() && where.foreign().isEmpty()) {
             throw inUse(name);
         }
@@ -270,13 +270,13 @@ public final class TenantCreation {
             if (!savedTenants.hasData(name, known.getId())) {
                 return;
             }
-            backup = "has its data";
+            backup = "still has it";
         } catch (IOException e) {
             backup = "cannot be read (%s)".formatted(e.getMessage());
         }
         throw ClusterCatalog.refusal(
                 Status.FAILED_PRECONDITION,
-                "nothing was changed: found the tenant %1$s, which its group lacks, and a backup that %2$s; allowed the restore that `lattice tenant show %1$s` advises, or the option --empty"
+                "nothing was changed: the data of tenant %1$s is missing from its group, and the backup %2$s. Restore the tenant as \"lattice tenant show %1$s\" advises, or pass --empty to start it without data."
                         .formatted(name, backup));
     }
 
@@ -379,7 +379,7 @@ public final class TenantCreation {
         TenantDocument document = ClusterCatalog.tenant(read.draft(), name);
         TenantLifecycle.requireNotErasing(name, document);
         Whereabouts where =
-                catalog.locate(document, catalog.survey(read, name, document.getGroup(), ALLOWED));
+                catalog.locate(document, catalog.survey(read, name, document.getGroup(), OPERATION));
         if (where.isInPlace() || !document.getMoveTo().isEmpty()) {
             return null;
         }
@@ -425,7 +425,7 @@ public final class TenantCreation {
     private static StatusRuntimeException inUse(String name) {
         return ClusterCatalog.refusal(
                 Status.ALREADY_EXISTS,
-                "found the name %s, which a tenant has; allowed a name that is not in use, or that tenant's own group and settings"
+                "tenant %s already exists. Choose another name, or change the existing tenant with \"lattice tenant set\" or \"lattice tenant move\"."
                         .formatted(ClusterCatalog.quote(name)));
     }
 }

@@ -76,7 +76,7 @@ public final class TenantLifecycle {
         if (document.getErasing()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which is being erased; allowed only `lattice tenant erase`"
+                    "tenant %1$s is being erased, and can no longer be changed. Complete the erasure with \"lattice tenant erase %1$s\"."
                             .formatted(name));
         }
     }
@@ -86,7 +86,7 @@ public final class TenantLifecycle {
         if (name.equals(defaultTenant) || name.equals(caller)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, through which administrators reach the cluster; allowed another tenant"
+                    "cannot suspend or erase tenant %s: administrators reach the cluster through it, and would be locked out"
                             .formatted(name));
         }
     }
@@ -100,7 +100,7 @@ public final class TenantLifecycle {
         NameSurvey found =
                 known == null
                         ? catalog.survey(read, name)
-                        : catalog.survey(read, name, known.getGroup(), ErasureBackup.ALLOWED);
+                        : catalog.survey(read, name, known.getGroup(), ErasureBackup.OPERATION);
         if (known == null && found.copies().isEmpty() && found.wasUsed()) {
             return EraseTenantResponse.newBuilder()
                     .setDone(true)
@@ -202,7 +202,7 @@ public final class TenantLifecycle {
         if (copies.stream().anyMatch(copy -> !copy.getTenantId().equals(newest.getTenantId()))) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found data of different owners %s; allowed --data-in with one of these groups"
+                    "this name has data of different former tenants, %s. Erase one copy at a time with --data-in GROUP."
                             .formatted(NameSurvey.describe(copies)));
         }
         return mark(
@@ -240,7 +240,7 @@ public final class TenantLifecycle {
         ClusterCatalog.requireGroup(read.draft(), group);
         ClusterCatalog.requireUsableName(read, name);
         TenantDocument known = read.draft().tenants().get(name);
-        NameSurvey found = catalog.survey(read, name, group, ErasureBackup.ALLOWED);
+        NameSurvey found = catalog.survey(read, name, group, ErasureBackup.OPERATION);
         Residence residence = found.residence(group);
         EraseTenantResponse.Builder response = EraseTenantResponse.newBuilder();
         if (residence.getState() == Residence.State.GONE) {
@@ -283,7 +283,7 @@ public final class TenantLifecycle {
         if (TenantSettings.isActive(document)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s in use; allowed a tenant that `lattice tenant suspend` has suspended"
+                    "cannot erase the data of tenant %1$s while it is active. Suspend it first with \"lattice tenant suspend %1$s\"."
                             .formatted(name));
         }
         requireNotMoving(name, document);
@@ -296,11 +296,11 @@ public final class TenantLifecycle {
             boolean done = stage == SwitchAttempt.Stage.DONE;
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s, which %s fenced its etcd; allowed one after %s"
+                    "cannot erase the data of tenant %s: its adoption %s fenced the etcd cluster that it was copied from. Run %s first."
                             .formatted(
                                     name,
                                     done ? "has" : "may have",
-                                    done ? "`lattice adopt finish`" : "`lattice adopt cancel`"));
+                                    done ? "\"lattice adopt finish\"" : "\"lattice adopt cancel\""));
         }
     }
 
@@ -308,7 +308,7 @@ public final class TenantLifecycle {
         if (!document.getMoveTo().isEmpty()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "found the tenant %s moving to %s; allowed a tenant whose move has ended or was cancelled"
+                    "tenant %1$s is moving to group %2$s. Wait for the move, or cancel it with \"lattice tenant move %1$s --cancel\"."
                             .formatted(name, document.getMoveTo()));
         }
     }

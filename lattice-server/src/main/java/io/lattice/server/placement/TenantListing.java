@@ -74,7 +74,7 @@ public final class TenantListing {
             String erasure =
                     tenant.service().active() || !where.copies().isEmpty()
                             ? ""
-                            : " If it is to be erased, `lattice tenant erase %s` completes that."
+                            : " If you were erasing it, run `lattice tenant erase %s` to finish."
                                     .formatted(names.get(i));
             problems.add(problem.toBuilder().setAdvice(problem.getAdvice() + erasure).build());
         }

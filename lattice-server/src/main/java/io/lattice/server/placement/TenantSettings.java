@@ -57,7 +57,7 @@ final class TenantSettings {
         if (inner == null) {
             throw ClusterCatalog.refusal(
                     Status.INVALID_ARGUMENT,
-                    "reset: found %s; allowed %s or one of its fields"
+                    "cannot reset the unknown setting %s: expected %s or one of its fields"
                             .formatted(ClusterCatalog.quote(path), field.getName()));
         }
         document.getFieldBuilder(field).clearField(inner);
@@ -67,7 +67,7 @@ final class TenantSettings {
         if (!SETTINGS.contains(field)) {
             throw ClusterCatalog.refusal(
                     Status.INVALID_ARGUMENT,
-                    "found the setting %s; allowed %s"
+                    "%s is not a tenant setting that can be changed: expected one of %s"
                             .formatted(ClusterCatalog.quote(field), String.join(", ", SETTINGS)));
         }
     }

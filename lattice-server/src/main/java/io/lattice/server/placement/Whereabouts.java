@@ -98,25 +98,25 @@ record Whereabouts(String group, Route route, NameSurvey found) {
         TenantCopy newest = newest();
         if (newest != null) {
             return problem(
-                    "is placed in group %s at epoch %d, but its newest copy is that of group %s at epoch %d. There is data %s"
+                    "is assigned to group %s (routing epoch %d), but its newest copy is in group %s (routing epoch %d). It has data %s"
                             .formatted(
                                     group,
                                     route.since(),
                                     newest.getGroup(),
                                     newest.getSince(),
                                     NameSurvey.describe(copies())),
-                    "%s serves that copy.".formatted(keep(newest)));
+                    "To serve the newest copy, run %s.".formatted(keep(newest)));
         }
         List<TenantCopy> foreign = foreign();
         if (!foreign.isEmpty()) {
             return problem(
-                    "serves no clients, because the data %s belongs to another owner of its name"
+                    "serves no clients, because the data %s belongs to a different tenant that had the same name"
                             .formatted(NameSurvey.describe(foreign)),
-                    "%s erases that data. Or %s gives it to the tenant's clients, whom --identity can replace."
+                    "To erase that data, run %s. To give it to this tenant's clients instead, run %s, with --identity if other clients should get it."
                             .formatted(erase(foreign.getFirst()), keep(foreign.getFirst())));
         }
         return problem(
-                "is not in its group, and serves no clients",
+                "is missing from its group, and serves no clients",
                 "If it had no data, `lattice tenant create %1$s` lets it start empty. Otherwise run `lattice backup restore --tenant %1$s --into %1$s --bump-revision 1000000000 --mark-compacted` with --from and the backup's location."
                         .formatted(found.name()));
     }
@@ -147,9 +147,9 @@ record Whereabouts(String group, Route route, NameSurvey found) {
                                                         .getRevision(),
                                                 owns(copy)
                                                         ? "a stale copy"
-                                                        : "data of another owner of its name",
+                                                        : "data of a different tenant with the same name",
                                                 NameSurvey.describe(List.of(copy))),
-                                "%s erases that copy.".formatted(erase(copy))))
+                                "To erase that copy, run %s.".formatted(erase(copy))))
                 .orElse(null);
     }
 

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /// All results are seconds since 1970. A fraction of a second is cut off.
 public final class Moments {
 
-    private static final String ALLOWED =
+    private static final String EXPECTED =
             "a time such as 2026-12-26T14:05:00Z, \"2026-12-26 14:05\" or 14:05 in the local zone, \"10m ago\", or @1798293900";
 
     /// How far a time may be ahead of this machine's clock.
@@ -88,7 +88,7 @@ public final class Moments {
         long second = secondOf(text.strip().replaceAll("\\s+", " "), now);
         if (second > now.toEpochSecond() + SKEW_SECONDS || second <= 0) {
             throw new IllegalArgumentException(
-                    "found \"%s\", which is %s; allowed a time from 1970 up to now, %s"
+                    "the time \"%s\" (%s) is out of range: expected a time between 1970 and now (%s)"
                             .formatted(text, format(second), format(now.toEpochSecond())));
         }
         return second;
@@ -126,7 +126,7 @@ public final class Moments {
             }
         }
         throw new IllegalArgumentException(
-                "found \"%s\"; allowed %s".formatted(text, ALLOWED), failure);
+                "invalid time \"%s\": expected %s".formatted(text, EXPECTED), failure);
     }
 
     private static long resolve(String text, TemporalAccessor parsed, ZonedDateTime now) {
@@ -141,8 +141,8 @@ public final class Moments {
         List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
         if (offsets.size() != 1) {
             throw new IllegalArgumentException(
-                    "found \"%s\", which is %s in %s because the clocks were changed; allowed a time with an offset, such as +01:00"
-                            .formatted(text, offsets.isEmpty() ? "skipped" : "ambiguous", zone));
+                    "the time \"%s\" %s in %s because the clocks changed: expected a time with a UTC offset, such as +01:00"
+                            .formatted(text, offsets.isEmpty() ? "does not exist" : "occurs twice", zone));
         }
         return local.toEpochSecond(offsets.getFirst());
     }
@@ -154,12 +154,12 @@ public final class Moments {
 
     /// Describes for an error message a period whose times cannot be mapped to revisions.
     public static String describe(ClockSetback setback) {
-        return "the revisions of %s to %s are not known, because %s"
+        return "times from %s to %s cannot be mapped to revisions, because %s"
                 .formatted(
                         format(setback.getFirstSecond()),
                         format(setback.getLastSecond()),
                         setback.getLagging()
-                                ? "the copy was behind the etcd that it followed"
+                                ? "replication from etcd was lagging then"
                                 : "a leader's clock had jumped");
     }
 }

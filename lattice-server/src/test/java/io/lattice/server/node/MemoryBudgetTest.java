@@ -20,6 +20,6 @@ class MemoryBudgetTest {
     @Test
     void aLargerHeapIsRefusedWithBothSizes() {
         assertThatThrownBy(() -> MemoryBudget.requireFit(1L << 30, 512L << 20))
-                .hasMessageContaining("allows a heap of 256 MiB; found 512 MiB");
+                .hasMessageContaining("allows a heap of 256 MiB, but the Java heap is 512 MiB");
     }
 }

@@ -70,8 +70,8 @@ class MomentsTest {
             })
     void impossibleAmbiguousAndFutureTimesAreRefused(String text) {
         assertThatThrownBy(() -> Moments.parse(text, NOW))
-                .hasMessageContaining("found \"" + text + '"')
-                .hasMessageContaining("allowed");
+                .hasMessageContaining("time \"" + text + '"')
+                .hasMessageContaining(": expected a time");
     }
 
     @Test
