@@ -128,7 +128,7 @@ final class ConsoleCalls {
                     default ->
                             throw new CallRefusedException(
                                     HttpURLConnection.HTTP_NOT_FOUND,
-                                    "there is no such call",
+                                    "the console has no such API call",
                                     null);
                 });
     }
@@ -140,7 +140,7 @@ final class ConsoleCalls {
             return request;
         } catch (InvalidProtocolBufferException e) {
             throw CallRefusedException.bad(
-                    "found a request that cannot be read: " + e.getMessage(), e);
+                    "the console cannot parse the request: " + e.getMessage(), e);
         }
     }
 
@@ -158,7 +158,7 @@ final class ConsoleCalls {
         if (edits == null) {
             throw new CallRefusedException(
                     HttpURLConnection.HTTP_FORBIDDEN,
-                    "found a read-only console; allowed one that was started with --write",
+                    "this console is read-only. To change keys, start it again with `lattice console --write`.",
                     null);
         }
         binding.require();
@@ -170,7 +170,7 @@ final class ConsoleCalls {
                 Enums.getIfPresent(LoadDimension.class, by.toUpperCase(Locale.ROOT)).orNull();
         if (dimension == null) {
             throw CallRefusedException.bad(
-                    "by: found \"%s\"; allowed client, connection, user, prefix, tenant or method"
+                    "invalid value \"%s\" for the field by: expected client, connection, user, prefix, tenant or method"
                             .formatted(by),
                     null);
         }
@@ -196,7 +196,7 @@ final class ConsoleCalls {
         try {
             second = Moments.parse(text, ZonedDateTime.now(LocalZone.of(System.getenv())));
         } catch (IllegalArgumentException e) {
-            throw CallRefusedException.bad(e.getMessage() + ", or a revision", e);
+            throw CallRefusedException.bad("not a usable revision or time: " + e.getMessage(), e);
         }
         return MomentView.newBuilder()
                 .setRevision(RevisionTimes.revisionAt(cluster, second))

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Show the cluster in a browser, and print the link to open.",
-            "It listens on loopback only, and runs until it is stopped. Whoever has the link has your rights."
+            "It listens only on 127.0.0.1, and runs until it is stopped. Anyone who opens the link acts with your permissions."
         })
 public final class ConsoleCommand implements Callable<Integer> {
     private static final int PORT_MAX = 65_535;
@@ -66,7 +66,7 @@ public final class ConsoleCommand implements Callable<Integer> {
             names = "--work-dir",
             paramLabel = "DIR",
             description =
-                    "Where the plan of an undo is kept (default: TMPDIR, or "
+                    "The directory for the temporary files of an undo (default: TMPDIR, or "
                             + Undo.WORK_DIRECTORY
                             + ").")
     private @Nullable Path workDirectory;
@@ -82,13 +82,15 @@ public final class ConsoleCommand implements Callable<Integer> {
         if (port < 0 || port > PORT_MAX) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--port: found %d; allowed 0 to %d".formatted(port, PORT_MAX));
+                    "invalid value \"%d\" for --port: expected a number from 0 to %d"
+                            .formatted(port, PORT_MAX));
         }
         if (workDirectory != null
                 && !(Files.isDirectory(workDirectory) && Files.isWritable(workDirectory))) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--work-dir: found %s; allowed a writable directory".formatted(workDirectory));
+                    "--work-dir %s is not a directory that this user can write to"
+                            .formatted(workDirectory));
         }
         Path plans = workDirectory == null ? Undo.workDirectory(environment) : workDirectory;
         ClusterAddress address = connection.address(environment, tenant);

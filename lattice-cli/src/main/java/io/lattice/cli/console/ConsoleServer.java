@@ -79,7 +79,7 @@ final class ConsoleServer implements AutoCloseable {
                             new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
         } catch (IOException e) {
             throw new IOException(
-                    "--port: found %d, which cannot be used (%s); allowed a free port"
+                    "cannot listen on port %d: %s. Choose another --port, or omit it to get a free one."
                             .formatted(port, e.getMessage()),
                     e);
         }
@@ -106,7 +106,7 @@ final class ConsoleServer implements AutoCloseable {
                 fail(
                         exchange,
                         HttpURLConnection.HTTP_FORBIDDEN,
-                        "found a foreign Host or Origin; allowed the console's own page");
+                        "the request's Host or Origin header is not the console's own. Open the link that `lattice console` printed, with the host 127.0.0.1 or localhost.");
             } else if (!path.startsWith(API)) {
                 serveFile(exchange, path);
             } else if (!MessageDigest.isEqual(
@@ -114,12 +114,12 @@ final class ConsoleServer implements AutoCloseable {
                 fail(
                         exchange,
                         HttpURLConnection.HTTP_UNAUTHORIZED,
-                        "found no valid token; allowed the link that `lattice console` has printed");
+                        "the access token is missing or invalid. Open the full link that `lattice console` printed when it last started.");
             } else if (!exchange.getRequestMethod().equals("POST")) {
                 fail(
                         exchange,
                         HttpURLConnection.HTTP_BAD_METHOD,
-                        "found another method; allowed POST");
+                        "the console's API accepts only POST requests");
             } else {
                 serveCall(exchange, path.substring(API.length()));
             }
@@ -146,7 +146,7 @@ final class ConsoleServer implements AutoCloseable {
             fail(
                     exchange,
                     HttpURLConnection.HTTP_ENTITY_TOO_LARGE,
-                    "found a larger request; allowed " + BODY_BYTES_MAX + " bytes");
+                    "the request is larger than the console's limit of " + BODY_BYTES_MAX + " bytes");
             return;
         }
         Lines lines = new Lines(exchange);
@@ -167,7 +167,7 @@ final class ConsoleServer implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            LOG.error("the call {} has failed", VisibleText.line(name), e);
+            LOG.error("the console's API call {} failed unexpectedly", VisibleText.line(name), e);
             lines.fail(HttpURLConnection.HTTP_INTERNAL_ERROR, e);
         }
     }

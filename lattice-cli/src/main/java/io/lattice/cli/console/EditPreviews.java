@@ -64,7 +64,7 @@ final class EditPreviews {
         KeyValue old = revision > 0 ? read(cluster, edit.getKey(), revision) : null;
         if (old == null) {
             throw CallRefusedException.bad(
-                    "restore_revision: found %d; allowed a revision at which the key existed"
+                    "cannot restore the value of revision %d: the key did not exist at that revision"
                             .formatted(revision),
                     null);
         }

@@ -83,7 +83,7 @@ final class Edits implements AutoCloseable {
     private TxnRequest txn(KeyEdit edit) throws IOException, InterruptedException {
         ByteString key = edit.getKey();
         if (key.isEmpty()) {
-            throw CallRefusedException.bad("key: found nothing; allowed a key or a prefix", null);
+            throw CallRefusedException.bad("the key or prefix must not be empty", null);
         }
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         Compare.Builder guard =
@@ -110,7 +110,7 @@ final class Edits implements AutoCloseable {
             }
             case CHANGE_NOT_SET ->
                     throw CallRefusedException.bad(
-                            "found no change; allowed value, restore_revision, delete_key or delete_prefix",
+                            "the edit request contains no change. Set one of value, restore_revision, delete_key or delete_prefix.",
                             null);
         }
         return txn.build();
@@ -143,7 +143,7 @@ final class Edits implements AutoCloseable {
             Plan seen = plan;
             if (seen == null || id != planId) {
                 throw new IOException(
-                        "found a plan that was written or replaced; allowed the latest one, so ask for the undo again");
+                        "this undo plan was already applied, or was replaced by a newer one. Start the undo again to get a new plan.");
             }
             plan = null;
             try (seen) {

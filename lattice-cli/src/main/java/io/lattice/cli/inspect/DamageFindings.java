@@ -24,10 +24,10 @@ record DamageFindings(FindingList findings) {
                                     : "Wait for the repair, which needs a leader with an intact store. If no voter has one, save the keys that can still be read, and restore a backup."
                                             + RUNBOOK;
                     case "failing" ->
-                            "Remove the cause, and the repair continues by itself." + RUNBOOK;
+                            "Fix the cause of the failed repair. The node then tries again automatically." + RUNBOOK;
                     case "off" ->
                             manualRepair(voters, down)
-                                    + " The node also repairs itself if you restart it with raft.self_repair on.";
+                                    + " The node also repairs itself if you restart it with raft.self_repair = true.";
                     case "repeated" -> "Replace the disk. " + manualRepair(voters, down);
                     default -> manualRepair(voters, down);
                 });
@@ -40,7 +40,7 @@ record DamageFindings(FindingList findings) {
                             + RUNBOOK;
             case 2 ->
                     down
-                            ? "Start it once, and remove it from the cluster if it stays up. If it exits again, force the group on the other voter."
+                            ? "Start it once, and remove it from the cluster if it stays up. If it exits again, the other voter needs a forced recovery. Run `lattice recover` there for the steps."
                                     + RUNBOOK
                             : "The other voter has no majority without it, so remove it from the cluster before you stop it."
                                     + RUNBOOK;
@@ -60,7 +60,7 @@ record DamageFindings(FindingList findings) {
                                         report.getNode(),
                                         group.getName(),
                                         FindingList.time(group.getRepairedSeconds())),
-                        "Check its disk and its kernel log. For a day, it avoids leadership, and does not repair that store again."
+                        "Check its disk and its kernel log. For a day after the repair, the node avoids becoming the leader, and does not repair that store a second time."
                                 + RUNBOOK);
             }
         }

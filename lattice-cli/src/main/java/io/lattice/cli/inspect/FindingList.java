@@ -51,6 +51,11 @@ final class FindingList {
                 .toList();
     }
 
+    /// Ends a node's message with a full stop, unless it already ends a sentence.
+    static String withFullStop(String text) {
+        return text.endsWith(".") || text.endsWith("?") ? text : text + ".";
+    }
+
     /// Prints a number of seconds.
     static String time(long seconds) {
         return Durations.format(Duration.ofSeconds(seconds));

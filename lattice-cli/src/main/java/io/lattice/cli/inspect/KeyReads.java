@@ -108,7 +108,7 @@ public final class KeyReads {
 
     private static IOException olderNode(String feature) {
         return new IOException(
-                "found an older node, which cannot %s; allowed a node of this release"
+                "the node runs an older version of Lattice, which cannot %s. Upgrade it, or pass an upgraded node in --endpoints."
                         .formatted(feature));
     }
 

@@ -78,13 +78,13 @@ record LinkFindings(ClusterViewOrBuilder view, FindingList findings) {
         long fastestMs = link.getFastestMicros() / 1_000;
         if (ROUND_TRIPS_PER_ELECTION * fastestMs > vitals.getElectionTimeoutMs()) {
             findings.warning(
-                    "A round trip between %s takes %d ms.".formatted(ends, fastestMs),
-                    "Check the network. If the distance is intended, set raft.election_timeout_min_ms to more than ten times that.");
+                    "A network round trip between %s takes %d ms, which is too long for the election timeout.".formatted(ends, fastestMs),
+                    "Check the network. If this latency is normal for these nodes, set raft.election_timeout_min_ms to more than ten times the round trip.");
             return true;
         }
         if (link.getLate() > LATE_ROUND_TRIPS_MAX) {
             findings.warning(
-                    "%d of %d round trips between %s were late."
+                    "%d of %d round trips between %s were unusually slow."
                             .formatted(link.getLate(), link.getRoundTrips(), ends),
                     "Check the network for packet loss, and the two processes for pauses.");
             return true;
@@ -106,7 +106,7 @@ record LinkFindings(ClusterViewOrBuilder view, FindingList findings) {
                                         skew.node(),
                                         FindingList.time(Math.ceilDiv(certain, 1_000)),
                                         skew.leastMs() > 0 ? "ahead of" : "behind"),
-                        "Synchronize the clocks. Backups, undo and history take their times from the leader.");
+                        "Synchronize the clocks. The times in backups, `lattice undo` and `lattice history` come from the leader's clock.");
             }
         }
     }

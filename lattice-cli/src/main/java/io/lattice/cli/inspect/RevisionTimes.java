@@ -19,13 +19,13 @@ public final class RevisionTimes {
             throw new IOException(Moments.describe(history.getSetback()));
         }
         if (history.getRevisionAt() == 0) {
-            String allowed =
+            String reason =
                     history.getEarliestSecond() == 0
-                            ? "a revision, because the history records no times"
-                            : "a time from %s on, where the history begins"
+                            ? "the history records no times. Give a revision number instead."
+                            : "the history begins at %s. Give that time or a later one."
                                     .formatted(Moments.format(history.getEarliestSecond()));
             throw new IOException(
-                    "found %s; allowed %s".formatted(Moments.format(second), allowed));
+                    "cannot find the revision at %s: %s".formatted(Moments.format(second), reason));
         }
         return history.getRevisionAt();
     }

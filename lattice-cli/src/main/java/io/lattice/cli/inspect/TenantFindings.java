@@ -39,17 +39,17 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
     private void checkAdoption(TenantReport tenant) {
         if (tenant.getCancelled()) {
             findings.warning(
-                    "Tenant %s refuses clients, because its adoption was cancelled."
+                    "Tenant %s refuses clients, because its adoption (the copying of an etcd cluster) was cancelled."
                             .formatted(tenant.getName()),
-                    "Once no client of etcd points there, `lattice adopt finish --tenant %s` opens it, empty."
+                    "Make sure that no client of that etcd still uses this tenant. Then run `lattice adopt finish --tenant %s` to open it as an empty tenant."
                             .formatted(tenant.getName()));
         }
         if (tenant.getFollowingFails()) {
             findings.warning(
                     "LatticeAdoptionFailing",
-                    "Tenant %s is not known to equal the etcd that it follows."
+                    "Tenant %s may be out of sync with the etcd cluster that it replicates from."
                             .formatted(tenant.getName()),
-                    "`lattice adopt status --tenant %s` names the cause."
+                    "Run `lattice adopt status --tenant %s` to see the cause."
                             .formatted(tenant.getName()));
         }
     }
@@ -61,24 +61,24 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                 .min(Long::compare)
                 .ifPresent(seconds ->
                         findings.warning(
-                                "At its recent rate, tenant %s reaches its quota in %s."
+                                "At its recent rate of growth, tenant %s reaches its storage quota in %s."
                                         .formatted(tenant.getName(), FindingList.time(seconds)),
-                                usageAdvice(tenant) + " Compact its history, or raise the quota."));
+                                usageAdvice(tenant) + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`."));
     }
 
     void checkAlarms(TenantReport tenant) {
         if (tenant.getAlarmsList().contains(AlarmType.CORRUPT.name())) {
             findings.problem(
                     "LatticeMemberCorrupt",
-                    "Tenant %s has the alarm CORRUPT, and its writes are refused."
+                    "Tenant %s has the alarm CORRUPT, because a member's data differs from the others'. Its writes are refused."
                             .formatted(tenant.getName()),
-                    "`etcdctl alarm list` names the member. Follow docs/troubleshooting.md.");
+                    "Run `etcdctl alarm list` to find the member, and replace its data before you disarm the alarm. See LatticeMemberCorrupt in docs/troubleshooting.md.");
         }
         if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
             findings.problem(
                     "LatticeNoSpace",
-                    "Tenant %s is full, and its writes are refused.".formatted(tenant.getName()),
-                    usageAdvice(tenant) + " Follow docs/free-space.md.");
+                    "Tenant %s is full (alarm NOSPACE), and its writes are refused.".formatted(tenant.getName()),
+                    usageAdvice(tenant) + " Free space and disarm the alarm as docs/free-space.md describes.");
         } else if (tenant.getQuotaBytes() > 0
                 && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
             findings.warning(
@@ -87,14 +87,14 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                                     tenant.getName(),
                                     Table.bytes(tenant.getStoredBytes()),
                                     Table.limit(tenant.getQuotaBytes())),
-                    usageAdvice(tenant) + " Compact its history, or raise the quota.");
+                    usageAdvice(tenant) + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`.");
         }
     }
 
     private String usageAdvice(TenantReport tenant) {
         return view.getTenantsCount() == 1
-                ? "`lattice du` shows what fills it."
-                : "`lattice du --tenant %s` shows its clients and listed administrators what fills it."
+                ? "Run `lattice du` to see what uses the space."
+                : "Run `lattice du --tenant %s`, as one of its clients or as a listed administrator, to see what uses the space."
                         .formatted(tenant.getName());
     }
 
@@ -112,9 +112,9 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
             for (String tenant : report.getMissingTenantsList()) {
                 if (named.add(tenant)) {
                     findings.problem(
-                            "Tenant %s is not in its group, and serves no clients."
+                            "Tenant %s serves no clients, because its data is not in the Raft group that it is assigned to."
                                     .formatted(tenant),
-                            "`lattice tenant show %s` tells an administrator what to do."
+                            "Run `lattice tenant show %s` as an administrator to see what to do."
                                     .formatted(tenant));
                 }
             }
@@ -123,11 +123,11 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
 
     private void checkBackup(TenantReport tenant) {
         BackupReport backup = tenant.getBackup();
-        String advice = "`lattice backup status` shows the details.";
+        String advice = "Run `lattice backup status` for the details.";
         if (tenant.hasGapSeconds() && tenant.getGapSeconds() < GAP_SECONDS_MAX) {
             findings.warning(
                     "LatticeBackupGap",
-                    "The backup of tenant %s got a gap %s ago, whose revisions cannot be restored."
+                    "The backup of tenant %s has a gap: %s ago, history was discarded before it was backed up. Those revisions cannot be restored."
                             .formatted(tenant.getName(), FindingList.time(tenant.getGapSeconds())),
                     advice);
         }
@@ -137,8 +137,8 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                     "The backup of tenant %s fails.".formatted(tenant.getName()),
                     backup.getDecision().isEmpty()
                             ? advice
-                                    + " If disks were lost or put back, run `lattice recover` on a node."
-                            : "The cause is that %s.".formatted(backup.getDecision()));
+                                    + " If disks were lost or restored to an earlier state, run `lattice recover` on a node."
+                            : "Cause: " + FindingList.withFullStop(backup.getDecision()));
         } else if (backup.getState() != TenantBackup.State.NO_BASE
                 && backup.getLagSeconds()
                         > backup.getIntervalSeconds() + BACKUP_DELAY_SECONDS_MAX) {
@@ -153,10 +153,10 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                 || backup.getState() == TenantBackup.State.WAITING_FOR_UPGRADE) {
             findings.warning(
                     "LatticeBackupNotRestorable",
-                    "The newest revisions of tenant %s cannot be restored until its backup has a new base."
+                    "The newest revisions of tenant %s cannot be restored until its backup has a new base (a full copy)."
                             .formatted(tenant.getName()),
                     backup.getState() == TenantBackup.State.NO_BASE
-                            ? "The leader writes one by itself, and `lattice backup now` waits for it."
+                            ? "The leader writes one automatically. Run `lattice backup now` to wait for it."
                             : advice);
         }
     }
@@ -173,9 +173,9 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
         for (NodeReport report : reports) {
             if (report.getTenantsList().stream().anyMatch(tenant -> !tenant.hasBackup())) {
                 String text =
-                        "Node %s has no backup.to, so its groups are not backed up while it leads them."
+                        "Node %s has no backup.to in its configuration, so its groups are not backed up while it leads them."
                                 .formatted(report.getNode());
-                String advice = "Give all nodes the same section `backup`.";
+                String advice = "Copy the section `backup` from the other nodes' configuration, and restart the node.";
                 boolean leads =
                         report.getGroupsList().stream()
                                 .anyMatch(group -> group.getLeader().equals(report.getNode()));
@@ -198,7 +198,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
             findings.problem(
                     "The nodes back up to different locations: %s."
                             .formatted(String.join("; ", targets)),
-                    "Give all nodes the same backup.to, which the variable LATTICE_BACKUP_TO overrides. Then run `lattice backup now`.");
+                    "Set the same backup.to on all nodes, and check the environment variable LATTICE_BACKUP_TO, which overrides it. Then run `lattice backup now`.");
         }
     }
 
@@ -224,7 +224,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                         "LatticeStandbyStalled",
                         "The standby or restore of tenant %s has made no progress for %s."
                                 .formatted(tenant, Durations.format(Duration.ofSeconds(seconds))),
-                        "Run its `lattice backup follow` or `lattice backup restore` again, and read its output. Check that the original cluster still backs up there.");
+                        "Run the same `lattice backup follow` or `lattice backup restore` command again, and read its output. Check that the original cluster still writes backups to that location.");
             }
         });
     }

@@ -45,7 +45,8 @@ public final class ValueSearch {
         int length = query.getText().length();
         if (length == 0 || length > TEXT_CHARS_MAX) {
             throw new IOException(
-                    "text: found %d characters; allowed 1 to %d".formatted(length, TEXT_CHARS_MAX));
+                    "the search text must have 1 to %d characters, but has %d"
+                            .formatted(TEXT_CHARS_MAX, length));
         }
         return new ValueSearch(reads, query).read();
     }

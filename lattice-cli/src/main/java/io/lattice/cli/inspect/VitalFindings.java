@@ -30,7 +30,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
     private static final Duration URGENT = Duration.ofDays(3);
 
     private static final String DISK_ADVICE =
-            "Check the disk of paths.wal_dir. Every write waits for it on a majority.";
+            "Check the disk that holds the Raft log (paths.wal_dir). Every write waits for an fsync on a majority of the nodes.";
 
     /// Finds the disks that hang together, so that none of their nodes counts as sick.
     void checkStalledDisks() {
@@ -73,9 +73,9 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
             vitals.getContradictionsList()
                     .forEach(text ->
                             findings.warning(
-                                    "The configuration of node %s contradicts itself: %s."
-                                            .formatted(node, text),
-                                    "Correct it, and restart the node."));
+                                    "The configuration of node %s has conflicting settings: %s"
+                                            .formatted(node, FindingList.withFullStop(text)),
+                                    "Correct the configuration, and restart the node."));
             if (vitals.getOpenFiles() > OPEN_FILES_SHARE_MAX * (double) vitals.getOpenFilesMax()) {
                 findings.warning(
                         "LatticeFileDescriptorsLow",
@@ -84,7 +84,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                                         node,
                                         Table.count(vitals.getOpenFiles()),
                                         Table.count(vitals.getOpenFilesMax())),
-                        "Look for a client that leaks connections, or raise LimitNOFILE.");
+                        "Look for a client that leaks connections, or raise the limit on open files (LimitNOFILE in systemd).");
             }
         }
         certificates.forEach(
@@ -103,7 +103,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
         }
         if (disk.hasFullSeconds()) {
             findings.warning(
-                    "At its recent rate, the disk of paths.%s on node %s is full in %s."
+                    "At its recent rate of growth, the disk of paths.%s on node %s will be full in %s."
                             .formatted(
                                     disk.getDirectory(),
                                     node,
@@ -128,10 +128,10 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
         String advice =
                 switch (certificate.getKind()) {
                     case NODE, UNRECOGNIZED ->
-                            "Replace its files. The node reloads them, and its log says if it cannot.";
+                            "Renew the certificate, and replace its files. The node reloads them without a restart, and logs it if that fails.";
                     case CA ->
-                            "Change the CA as in docs/security.md, or take it out of its file if nothing uses it.";
-                    case CLIENT -> "Give the client a new one, or it cannot connect again.";
+                            "Replace the CA as docs/security.md describes. If nothing uses this CA any more, remove it from the CA file.";
+                    case CLIENT -> "Give the client a new certificate. It cannot open new connections with an expired one.";
                 };
         boolean stopsCluster = certificate.getKind() != ExpiringCertificate.Kind.CLIENT;
         findings.add(
@@ -151,7 +151,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
         String share = count + " of " + Table.count(Math.max(excess.getCount(), excess.getTotal()));
         String lately = "In the last %s, ".formatted(FindingList.time(excess.getSeconds()));
         String whoFails =
-                "`lattice top` shows the clients, and lattice_adapter_etcd_errors_total the status codes.";
+                "Run `lattice top` to see which clients get errors. The metric lattice_adapter_etcd_errors_total shows the status codes.";
         switch (excess.getKind()) {
             case FAILED_CALLS ->
                     findings.warning(
@@ -169,7 +169,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                             lately
                                     + "node %s refused %s calls with an outdated routing epoch."
                                             .formatted(node, count),
-                            "Give the clients their tenant's current routing epoch.");
+                            "Make the clients send the current epoch in the metadata lattice-routing-epoch, or none. `lattice tenant show NAME` prints it.");
             case SLOW_FSYNCS ->
                     findings.warning(
                             "LatticeSyncSlow",
@@ -193,9 +193,9 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                     findings.warning(
                             "LatticeNodeSick",
                             lately
-                                    + "node %s was sick for %s."
+                                    + "node %s was sick (much slower or harder to reach than its peers) for %s."
                                             .formatted(node, FindingList.time(excess.getCount())),
-                            "Its log names the cause. See docs/sick-nodes.md.");
+                            "Read its log for the cause. See docs/sick-nodes.md.");
                 }
             }
             case LEADER_CHANGES ->
@@ -204,19 +204,19 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                             lately
                                     + "the leader of group %s changed %s times."
                                             .formatted(excess.getSubject(), count),
-                            "Unless restarts explain that, check the nodes' disks, CPU limits and links.");
+                            "Unless restarts explain that, check the nodes' disks, their CPU limits and the network between them.");
             case THROTTLED_CALLS ->
                     findings.warning(
                             "LatticeTenantThrottled",
                             lately
                                     + "the rate quota of tenant %s refused %s calls on node %s."
                                             .formatted(excess.getSubject(), count, node),
-                            "`lattice top` shows the clients. Slow them down, or raise the quota.");
+                            "Run `lattice top` to find the busiest clients. Reduce their load, or raise the quota with `lattice tenant set`.");
             case UNRECOGNIZED ->
                     findings.warning(
-                            "Node %s reports a fault that this command does not know."
+                            "Node %s reports a kind of problem that this version of `lattice` does not know."
                                     .formatted(node),
-                            "Use the command of the node's version.");
+                            "Run `lattice status` with the same version of Lattice as the node.");
         }
     }
 }

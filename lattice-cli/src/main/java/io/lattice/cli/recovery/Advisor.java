@@ -33,7 +33,7 @@ record Advisor(
         groups.forEach(this::describe);
         Maps.filterValues(cluster.nodes(), node -> !node.getDamage().isEmpty())
                 .forEach(
-                        (id, node) -> say("The data of %s is unusable: %s.", id, node.getDamage()));
+                        (id, node) -> say("The data of %s is unusable: %s", id, node.getDamage()));
         advice.addAllFindings(cluster.obstacles());
         List<SurveyedGroup> failed = new ArrayList<>(groups);
         failed.removeIf(SurveyedGroup::isServed);
@@ -76,7 +76,7 @@ record Advisor(
         group.leaders().forEach(it -> say("Group %s serves, and %s leads it.", name, it.name()));
         group.moved()
                 .forEach((id, to) ->
-                        say("Node %s has moved to %s, where the group does not call it.", id, to));
+                        say("Node %s has moved to %s, but the group still uses its old address.", id, to));
         String self = group.cluster().self();
         Map<String, String> members = group.members(null);
         Sets.filter(members.keySet(), id -> group.isUnknown(id) && group.node(id).getRunning())
@@ -178,7 +178,7 @@ record Advisor(
         Choice.Builder choice = choices.start(down);
         if (!certain) {
             choice.setCondition(
-                    "they still have their data, and it is no older image. Run this command on each of them to see that");
+                    "they still have their data, and it is not from an older disk image. Run this command on each of them to check");
         }
         advice.addChoices(
                 choice.addAllLosses(
@@ -209,10 +209,10 @@ record Advisor(
         } else if (!idle.isEmpty()) {
             offerToIdle(group, leader, idle.contains(self) ? Set.of(self) : idle);
         } else if (group.leaders().size() > 1) {
-            say("Stop the nodes that are no members of the cluster that %s leads.", leader.name());
+            say("Stop the nodes that are not members of the cluster that %s leads.", leader.name());
         } else if (group.copy(self) != null && !members.contains(self)) {
             say(
-                    "This node is no member of group %s any more. docs/change-members.md says how to add it again.",
+                    "This node is no longer a member of group %s. docs/change-members.md says how to add it again.",
                     group.name());
         } else {
             return false;
@@ -231,7 +231,7 @@ record Advisor(
             advice.addChoices(
                     choices.start(down)
                             .setCondition(
-                                    "its data is intact, is no older image, and is not from before a recovery"
+                                    "its data is intact, and is neither from an older disk image nor from before a recovery"
                                             + unread)
                             .addAllLosses(
                                     new Losses(group, leader)

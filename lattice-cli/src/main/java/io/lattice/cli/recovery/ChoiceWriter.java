@@ -25,7 +25,7 @@ record ChoiceWriter(
         Installation steps,
         boolean unreadBackup) {
     private static final String UNREAD =
-            "any changes that only the backup has, which could not be compared. Certificates that only it knows as revoked are admitted until the nodes can read it";
+            "any changes that only the backup has, which could not be compared. Certificates whose revocation is recorded only in the backup are accepted until the nodes can read it";
 
     private static Choice.Builder choice(Kind kind, String title) {
         return Choice.newBuilder().setKind(kind).setTitle(title);
@@ -58,7 +58,7 @@ record ChoiceWriter(
         }
         if (group.needsTakeOver(leader)) {
             choice.setKind(Kind.TAKE_OVER).addSteps(backUp(true));
-            choice.setCondition("this cluster is no drill, and no other cluster needs this backup");
+            choice.setCondition("this cluster is not a copy for a restore drill, and no other cluster needs this backup");
             choice.addAllLosses(unreadBackup ? List.of(UNREAD) : List.of());
         }
         return choice;

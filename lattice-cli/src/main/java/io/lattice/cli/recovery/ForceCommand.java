@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         showEndOfOptionsDelimiterInUsageHelp = true,
         description = {
             "Make this stopped node the only voter of each of its groups that has lost its majority for good.",
-            "Run lattice recover first, which says what that loses."
+            "Run lattice recover first, which shows what data that would lose."
         })
 public final class ForceCommand implements Callable<Integer> {
     private static final Pattern SURVIVOR = Pattern.compile("([^/]+)/(\\p{XDigit}{1,16})");
@@ -76,13 +76,13 @@ public final class ForceCommand implements Callable<Integer> {
                 || (FileTrees.list(data.resolve("groups")).isEmpty()
                         && !RestoredState.isAnyWaiting(data))) {
             throw new IOException(
-                    "found no data in %s; allowed the directory of a node that still has its data"
+                    "there is no data in %s to recover from. Run this command on a node that still has its data."
                             .formatted(data));
         }
         String owner = node.otherUser(config);
         if (!owner.isEmpty()) {
             throw new IOException(
-                    "found the user root; allowed %s, who has to open the new files. Begin the command with `%s`"
+                    "cannot run as root, because the user %s must be able to open the new files. Begin the command with `%s`."
                             .formatted(owner, NodeCommands.asUser(owner)));
         }
         for (String group : NewCluster.force(config, bump, members)) {
@@ -92,13 +92,13 @@ public final class ForceCommand implements Callable<Integer> {
             report.accept(
                     "the revisions of the tenants in use are raised by "
                             + bump
-                            + ". Running the command again raises them again");
+                            + ". Running the command again raises them again.");
         }
         report.accept(
-                "start it. Once it serves, start the other members with empty directories. Its former data is in the folders `left`");
+                "now start this node. Once it serves clients, start the other members with empty directories. Its former data is kept in the subdirectory `left` of its data and log directories.");
         if (config.backup().to() != null) {
             report.accept(
-                    "the backup may have changes that this node lacks. Run `lattice recover` before clients write");
+                    "the backup may have changes that this node lacks. Run `lattice recover` before clients write.");
         }
         return ExitCode.OK;
     }

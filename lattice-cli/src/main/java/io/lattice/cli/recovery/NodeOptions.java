@@ -55,7 +55,7 @@ final class NodeOptions {
     @Parameters(
             paramLabel = "ETCD_OPTION",
             description =
-                    "Instead, after --: the options with which bin/etcd runs. Variables such as ETCD_NAME count too.")
+                    "Instead of --config, and after --: the options with which bin/etcd runs. Variables such as ETCD_NAME count too.")
     private List<String> etcdOptions = new ArrayList<>();
 
     /// Reads the configuration.
@@ -69,8 +69,8 @@ final class NodeOptions {
                                         .anyMatch(environment::containsKey));
         if (etcd == (file != null)) {
             throw misused(
-                    "found %s; allowed either --config FILE, or etcd's options after --"
-                            .formatted(etcd ? "both" : "no node"));
+                    "%s. Pass either --config FILE, or etcd's options after --."
+                            .formatted(etcd ? "the node is specified twice" : "no node was given"));
         }
         try {
             if (file != null) {
@@ -86,7 +86,7 @@ final class NodeOptions {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
         throw misused(
-                "found options that start no member, or a --data-dir with etcd's own files; allowed a member that has run as Lattice");
+                "these options do not start a member, or their --data-dir still holds etcd's own files. Pass the options of a member that has already run as Lattice.");
     }
 
     /// Returns the Raft addresses of `--members`, by node id. They may be URLs, as in `--initial-cluster`.

@@ -146,7 +146,7 @@ public final class RecoverCommand implements Callable<Integer> {
             return saved;
         } catch (IOException e) {
             advice.addFindings(
-                    "The backup at %s cannot be read, so fix that before you give any data up: %s."
+                    "The backup at %s cannot be read. Fix that before you discard any data. Cause: %s"
                             .formatted(to, e.getMessage()));
             return List.of();
         }

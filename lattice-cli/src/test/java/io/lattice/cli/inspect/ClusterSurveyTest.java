@@ -206,7 +206,7 @@ final class ClusterSurveyTest {
                 "clock of node n1 is 5s behind");
         assertWarning(
                 report -> report.getVitalsBuilder().putQuotaSeconds("default", 7_200),
-                "reaches its quota in 2h");
+                "reaches its storage quota in 2h");
         assertWarning(NodeReport.Builder::clearVitals, "n1 is too old");
         assertProblem(
                 report -> report.getVitalsBuilder().setFsyncMs(3_000), "disk of node n1 takes 3s");

@@ -24,8 +24,8 @@ import picocli.CommandLine.Parameters;
         name = "du",
         sortOptions = false,
         description = {
-            "Show the keys, live bytes and bytes of history by prefix, largest first.",
-            "Each key counts in one row: that of its longest folder within the depth."
+            "Show the number of keys, their current size and the size of their history by prefix, largest first.",
+            "Each key is counted in only one row: that of its longest prefix within --depth."
         })
 final class DuCommand extends InspectCommand {
     private static final int DEPTH_MAX = 32;
@@ -42,21 +42,21 @@ final class DuCommand extends InspectCommand {
             names = "--depth",
             paramLabel = "N",
             defaultValue = "2",
-            description = "The folder levels below the prefix (default: ${DEFAULT-VALUE}).")
+            description = "How many levels below the prefix to show (default: ${DEFAULT-VALUE}).")
     private int depth;
 
     @Option(
             names = "--separator",
             paramLabel = "CHAR",
             defaultValue = "/",
-            description = "The character that ends a folder (default: ${DEFAULT-VALUE}).")
+            description = "The character that separates the levels of a key (default: ${DEFAULT-VALUE}).")
     private String separator = "";
 
     @Option(
             names = "--limit",
             paramLabel = "N",
             defaultValue = "20",
-            description = "The most rows (default: ${DEFAULT-VALUE}).")
+            description = "Show at most this many rows (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     @Option(names = "--hex", description = "The prefix is given in hexadecimal.")
@@ -72,7 +72,8 @@ final class DuCommand extends InspectCommand {
         requireWithin("--limit", limit, 1, ROWS_MAX);
         if (bytes(separator, false).size() != 1) {
             throw misused(
-                    "--separator: found \"%s\"; allowed one ASCII character".formatted(separator));
+                    "invalid value \"%s\" for --separator: expected one ASCII character"
+                            .formatted(separator));
         }
         UsageRequest request =
                 UsageRequest.newBuilder()
@@ -119,13 +120,13 @@ final class DuCommand extends InspectCommand {
                 view.getMostChangedList(),
                 Table::count);
         out.println();
-        out.println("These are the bytes that clients wrote. A compaction frees the history.");
+        out.println("The sizes are those that clients wrote. A compaction frees the history.");
         out.printf(
-                "The whole tenant counts as %s against its quota: its tables are%n",
+                "The whole tenant counts as %s against its quota, because its files are%n",
                 Table.bytes(view.getStoredBytes()));
-        out.println("compressed, and hold headers, leases and garbage too.");
+        out.println("compressed, and also hold headers, leases and space that is not yet freed.");
         out.printf(
-                "A snapshot and etcd do not compress, and need at least %s for these keys.%n",
+                "Uncompressed, in a snapshot or in etcd, these keys need at least %s.%n",
                 Table.bytes(view.getTotal().getLiveBytes() + view.getTotal().getHistoryBytes()));
         if (view.getApproximate()) {
             out.println("The sums are approximate, because of a compaction or very many prefixes.");

@@ -70,20 +70,20 @@ final class HistoryCommand extends InspectCommand {
     @Option(
             names = {"--revision", "--rev"},
             paramLabel = "N",
-            description = "Begin at this revision (default: the latest).")
+            description = "List backwards from this revision (default: the latest).")
     private long revision;
 
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "Begin at this time, such as 2026-12-26T14:05:00Z or \"10m ago\".")
+            description = "List backwards from this time, such as 2026-12-26T14:05:00Z or \"10m ago\".")
     private @Nullable String at;
 
     @Option(
             names = "--limit",
             paramLabel = "N",
             defaultValue = "20",
-            description = "The most revisions (default: ${DEFAULT-VALUE}).")
+            description = "Show at most this many revisions (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     @Option(names = "--full", description = "Do not shorten long values and diffs.")
@@ -111,7 +111,7 @@ final class HistoryCommand extends InspectCommand {
         requireWithin("--revision", revision, 0, Long.MAX_VALUE);
         ByteString named = bytes(keyOrPrefix(), hex);
         if (named.isEmpty() && !listsPrefix()) {
-            throw misused("KEY: found nothing; allowed a key, or --prefix for all keys");
+            throw misused("no key was given. Name a key, or pass --prefix to see the changes of all keys.");
         }
         ChangeFilter filter = filter();
         Long second = at == null ? null : second(at);
@@ -137,7 +137,7 @@ final class HistoryCommand extends InspectCommand {
         }
         if (prefix != null && !prefix.matches("(?i)|true|false")) {
             throw misused(
-                    "found the key %s and the prefix %s; allowed one of them"
+                    "the key %s and --prefix %s cannot be used together. Give only one of them."
                             .formatted(key, prefix));
         }
         return key;
@@ -149,17 +149,17 @@ final class HistoryCommand extends InspectCommand {
 
     private ChangeFilter filter() {
         if (!listsPrefix() && (only != null || !excluded.isEmpty())) {
-            throw misused("found --only or --exclude for one key; allowed them with --prefix");
+            throw misused("--only and --exclude can only be used with --prefix");
         }
         if (excluded.contains("")) {
-            throw misused("--exclude: found nothing, which would hide all keys; allowed a prefix");
+            throw misused("--exclude needs a prefix that is not empty, because an empty one would hide all keys");
         }
         ChangeFilter.Builder filter = ChangeFilter.newBuilder();
         excluded.forEach(each -> filter.addExcludedPrefixes(bytes(each, hex)));
         if (only != null) {
             if (!only.matches("created|updated|deleted")) {
                 throw misused(
-                        "--only: found \"%s\"; allowed created, updated or deleted"
+                        "invalid value \"%s\" for --only: expected created, updated or deleted"
                                 .formatted(only));
             }
             filter.setKind(ChangedKey.Kind.valueOf(only.toUpperCase(Locale.ROOT)));
@@ -169,7 +169,7 @@ final class HistoryCommand extends InspectCommand {
 
     private long second(String time) {
         if (revision != 0) {
-            throw misused("found --at and --revision; allowed one of them");
+            throw misused("--at and --revision cannot be used together");
         }
         try {
             return Moments.parse(time, ZonedDateTime.now(LocalZone.of(environment)));
@@ -195,7 +195,7 @@ final class HistoryCommand extends InspectCommand {
     private void warnIfStale(ScanRevisions revisions) {
         if (revisions.getPossiblyStale()) {
             err().printf(
-                            "lattice: warning: this is possibly stale. No majority has confirmed it, and the node's copy ends at revision %d.%n",
+                            "lattice: warning: this history is possibly stale. It was read from one node without the confirmation of a majority, and that node's data ends at revision %d.%n",
                             revisions.getLatest());
         }
     }
@@ -212,7 +212,7 @@ final class HistoryCommand extends InspectCommand {
                     text.end(view.getVersionsCount(), view.getOlder(), view.getRevisions());
                 });
         if (view.getVersionsCount() == 0 && !printsJson()) {
-            out().println("lattice: if this is a folder, add --prefix to see the keys in it");
+            out().println("lattice: to see the keys that begin with this text, add --prefix");
         }
     }
 

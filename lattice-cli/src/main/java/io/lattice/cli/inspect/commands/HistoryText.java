@@ -98,7 +98,7 @@ final class HistoryText {
     /// Prints a version's diff, or its value if there is no earlier one.
     void value(VersionView view) {
         if (view.getFormat() == VersionView.Format.HIDDEN) {
-            out.println(INDENT + "(a Secret or a private key: --show-secrets shows it)");
+            out.println(INDENT + "(a Secret or a private key is hidden: --show-secrets shows it)");
             return;
         }
         List<String> lines =
@@ -114,7 +114,7 @@ final class HistoryText {
                     "%s(%s more lines: --full shows them)%n",
                     INDENT, Table.count((long) lines.size() - shown));
         } else if (view.getCut() && view.getDiffCount() == 0) {
-            out.println(INDENT + "(only the beginning: --json has the whole value)");
+            out.println(INDENT + "(the value is truncated: --json has the whole value)");
         }
     }
 

@@ -24,9 +24,11 @@ abstract class InspectCommand extends ClusterCommand {
         return address(tenant);
     }
 
-    final void requireWithin(String option, long found, long min, long max) {
-        if (found < min || found > max) {
-            throw misused("%s: found %d; allowed %d to %d".formatted(option, found, min, max));
+    final void requireWithin(String option, long value, long min, long max) {
+        if (value < min || value > max) {
+            throw misused(
+                    "invalid value \"%d\" for %s: expected a number from %d to %d"
+                            .formatted(value, option, min, max));
         }
     }
 
@@ -36,7 +38,8 @@ abstract class InspectCommand extends ClusterCommand {
     final ByteString bytes(String text, boolean hex) {
         if (hex && (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit))) {
             throw misused(
-                    "--hex: found \"%s\"; allowed pairs of hexadecimal digits".formatted(text));
+                    "invalid key or prefix \"%s\": with --hex, expected pairs of hexadecimal digits"
+                            .formatted(text));
         }
         return hex ? ByteString.fromHex(text) : ByteString.copyFromUtf8(text);
     }

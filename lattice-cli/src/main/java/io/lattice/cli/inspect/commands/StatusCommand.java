@@ -22,7 +22,7 @@ import picocli.CommandLine.ExitCode;
         sortOptions = false,
         description = {
             "Say whether the cluster is healthy and what to do, and list its nodes, groups and tenants.",
-            "It needs no leader."
+            "It also works while the cluster has no leader."
         },
         footer = {
             "",
@@ -72,7 +72,7 @@ final class StatusCommand extends InspectCommand {
 
     private static void printRest(PrintWriter out, int count, String things) {
         if (count > 0) {
-            out.printf("--json lists %d more %s.%n", count, things);
+            out.printf("%d more %s are not shown. Use --json to list all.%n", count, things);
         }
     }
 
@@ -97,7 +97,7 @@ final class StatusCommand extends InspectCommand {
                         case HEARD -> "no report";
                         case DOWN, UNRECOGNIZED -> "DOWN";
                     },
-                    orDash(String.join(", ", node.getRolesList())),
+                    orDash(roles(node)),
                     node.getLagUnknown() ? "-" : Table.count(node.getLagEntries()),
                     node.getDiskBytes() == 0 ? "-" : Table.bytes(node.getFreeBytes()),
                     orDash(node.getVersion()),
@@ -108,6 +108,11 @@ final class StatusCommand extends InspectCommand {
                             : "-");
         }
         return table;
+    }
+
+    /// Uses etcd's word for a member without a vote. The JSON output keeps its own.
+    private static String roles(NodeView node) {
+        return String.join(", ", node.getRolesList()).replaceAll(" listener(?=,|$)", " learner");
     }
 
     private static Table groups(ClusterView view) {

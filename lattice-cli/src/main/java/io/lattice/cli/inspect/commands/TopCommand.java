@@ -23,8 +23,8 @@ import picocli.CommandLine.Option;
         name = "top",
         sortOptions = false,
         description = {
-            "Show who loads the cluster, on all its nodes.",
-            "In a terminal the table is live. Elsewhere, or with --seconds or --json, it measures once."
+            "Show which clients put load on the cluster, across all its nodes.",
+            "In a terminal, the table is updated every second. Otherwise, or with --seconds or --json, the command measures once and exits."
         })
 final class TopCommand extends InspectCommand {
     private static final int SECONDS_DEFAULT = 3;
@@ -39,20 +39,20 @@ final class TopCommand extends InspectCommand {
     @Option(
             names = "--by",
             paramLabel = "WHAT",
-            description = "client, connection, user, prefix, tenant or method (default: client).")
+            description = "Group the rows by client, connection, user, prefix, tenant or method (default: client).")
     private LoadDimension by = LoadDimension.CLIENT;
 
     @Option(
             names = "--seconds",
             paramLabel = "N",
-            description = "Measure once, for this long (default: " + SECONDS_DEFAULT + ").")
+            description = "Measure once, for this many seconds (default: " + SECONDS_DEFAULT + ").")
     private @Nullable Integer seconds;
 
     @Option(
             names = "--limit",
             paramLabel = "N",
             defaultValue = "20",
-            description = "The most rows of a single table (default: ${DEFAULT-VALUE}).")
+            description = "Show at most this many rows when measuring once (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     TopCommand(Map<String, String> environment) {

@@ -41,7 +41,7 @@ final class KubernetesDecoder {
             List<KubernetesFields.Field> fields, ByteString bytes, String unnamed, int depth)
             throws IOException {
         if (depth > DEPTH_MAX) {
-            throw new IOException("found deeper nesting; allowed " + DEPTH_MAX + " levels");
+            throw new IOException("the object is nested more than " + DEPTH_MAX + " levels deep");
         }
         WireMessage message = new WireMessage(bytes);
         SortedMap<String, YamlNode> entries = new TreeMap<>();

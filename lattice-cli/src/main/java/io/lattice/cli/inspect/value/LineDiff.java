@@ -50,7 +50,7 @@ final class LineDiff {
         int first = Arrays.mismatch(old.toArray(), now.toArray());
         List<String> lines = new ArrayList<>();
         lines.add(
-                "@@ too much has changed to show it all; it begins in line %d @@"
+                "@@ too much has changed to show it all; the first difference is in line %d @@"
                         .formatted(first + 1));
         old.stream().skip(first).limit(SAMPLE_LINES).forEach(line -> lines.add("-" + line));
         now.stream().skip(first).limit(SAMPLE_LINES).forEach(line -> lines.add("+" + line));

@@ -22,14 +22,14 @@ final class WireMessage {
     record Value(long scalar, @Nullable ByteString delimited) {
         long number() throws IOException {
             if (delimited != null) {
-                throw new IOException("found bytes; allowed a number");
+                throw new IOException("a protobuf field holds bytes instead of a number");
             }
             return scalar;
         }
 
         ByteString bytes() throws IOException {
             if (delimited == null) {
-                throw new IOException("found a number; allowed bytes");
+                throw new IOException("a protobuf field holds a number instead of bytes");
             }
             return delimited;
         }
@@ -77,13 +77,13 @@ final class WireMessage {
 
     void requireAllTaken() throws IOException {
         if (!fields.isEmpty()) {
-            throw new IOException("found the unknown fields " + fields.keySet());
+            throw new IOException("a protobuf message has the unknown fields " + fields.keySet());
         }
     }
 
     static Value single(List<Value> values) throws IOException {
         if (values.size() != 1) {
-            throw new IOException("found %d values; allowed one".formatted(values.size()));
+            throw new IOException("a protobuf field has %d values instead of one".formatted(values.size()));
         }
         return values.getFirst();
     }

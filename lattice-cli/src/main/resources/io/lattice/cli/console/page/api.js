@@ -39,7 +39,7 @@ export async function call(name, request = {}, { signal, onMessage } = {}) {
       onMessage?.(last);
     }
   } catch (cause) {
-    throw new Error("the console's process does not respond; start it again", { cause });
+    throw new Error("the console does not respond. Run `lattice console` again, and open its new link.", { cause });
   }
   if (!last || last.error) {
     throw new Error(last?.error ?? "the console has sent no response");

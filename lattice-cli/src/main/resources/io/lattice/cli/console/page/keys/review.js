@@ -24,7 +24,7 @@ function Effect({ preview }) {
   if (preview.unchanged) {
     return html`<p>The key has exactly this value, so there is nothing to write.</p>`;
   }
-  const lease = preview.lease ? `It will end with lease ${leaseId(preview.lease)}.` : "It will have no lease.";
+  const lease = preview.lease ? `It will expire with lease ${leaseId(preview.lease)}.` : "It will have no lease.";
   return html`
     <p>${preview.revision ? "This replaces the key's value." : "This creates the key."} ${lease}</p>
     ${preview.hidden && html`<p>The value is secret, and is not shown here.</p>`}

@@ -24,7 +24,7 @@ function coloured({ text, format }) {
 export function Value({ view }) {
   return html`
     <pre class="value" tabindex="0">${view.text ? coloured(view) : html`<small>The value is empty.</small>`}</pre>
-    ${view.cut && html`<footer>This is only the beginning. Download the value to see all of it.</footer>`}`;
+    ${view.cut && html`<footer>The value is truncated. Download it to see all of it.</footer>`}`;
 }
 
 /** Finds for each removed line the line that replaces it, and the reverse. */

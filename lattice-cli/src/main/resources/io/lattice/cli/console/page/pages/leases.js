@@ -95,7 +95,7 @@ export function Leases({ params: { from } }) {
       <//>`;
   };
   return html`
-    <${Page} title="Leases" about="What ends when its client stops, and who holds which lock." command="etcdctl lease list">
+    <${Page} title="Leases" about="Leases, their keys, and who holds which lock." command="etcdctl lease list">
       <${Loaded} result=${result}>${content}<//>
     <//>`;
 }

@@ -78,7 +78,12 @@ export function Load({ params }) {
       ${chosen.length > 0 ? html`<${Rates} view=${average(chosen)} title=${title} params=${params} />` : html`<${Loading}>Measuring…<//>`}`;
   };
   return html`
-    <${Page} title="Load" about="Who calls the cluster. Nodes count only while somebody looks." tools=${tools} command="lattice top --by ${by}">
+    <${Page}
+      title="Load"
+      about="Which clients call the cluster. Nodes measure this only while this page or lattice top is open."
+      tools=${tools}
+      command="lattice top --by ${by}"
+    >
       <${Loaded} result=${result}>${content}<//>
     <//>`;
 }

@@ -69,7 +69,10 @@ function NodeState({ node }) {
   return html`<span class="health ${tone}"><span class="dot" />${word}</span>`;
 }
 
-const role = (text) => html`<span class="badge ${text.endsWith(" leader") ? "accent" : ""}">${text}</span> `;
+function role(text) {
+  const label = text.replace(/ listener$/, " learner");
+  return html`<span class="badge ${text.endsWith(" leader") ? "accent" : ""}">${label}</span> `;
+}
 
 const NODES = [
   { title: "Node", cell: (node) => html`<b>${node.name}</b>` },

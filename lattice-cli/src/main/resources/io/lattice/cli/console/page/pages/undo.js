@@ -31,7 +31,7 @@ function Part({ part }) {
 }
 
 function Result({ plan, result }) {
-  const missed = result.missed ? ` ${plural(result.missed, "key")} could not go back.` : "";
+  const missed = result.missed ? ` ${plural(result.missed, "key")} could not be reverted.` : "";
   const done = result.written === plan.writes ? effectOf(plan, true) : `changed ${plural(result.written, "key")}`;
   return html`<${Notice} tone=${missed ? "warn" : "good"}>The undo has ${done}.${missed}<//>`;
 }
@@ -52,7 +52,7 @@ export function UndoDialog({ revision, prefix, filtered, onClose }) {
         ${leased ? "Leave out leased keys" : "Include leased keys"}
       </button>
     </p>
-    ${leased && html`<${Notice} tone="warn">Writing keys with a living lease can break locks and elections.<//>`}
+    ${leased && html`<${Notice} tone="warn">Writing keys with an active lease can break locks and elections.<//>`}
     ${data.warning && html`<${Notice} tone="warn">${sentence(data.warning)}<//>`}`;
   return html`
     <${Dialog}

@@ -68,7 +68,7 @@ function content({ nodes = [], missing }) {
 
 export function Watchers() {
   return html`
-    <${Page} title="Watchers" about="Who waits for which changes, and who does not keep up." command="lattice top --by client">
+    <${Page} title="Watchers" about="Who watches which keys, and who lags behind." command="lattice top --by client">
       <${Loaded} result=${useLoad((signal) => call("watchers", {}, { signal }), [], 2000)}>${content}<//>
     <//>`;
 }

@@ -22,7 +22,8 @@ export function Notice({ tone = "", children }) {
 const EXPLAINED = [
   [
     /permission denied/,
-    "This user may not see or do that. Keys need a permission for their whole prefix, and the other pages need the role root.",
+    "Permission denied. To browse keys, the user needs a permission for the whole prefix. " +
+      "The other pages need the role root.",
   ],
   [/revision has been compacted/, "That revision has been compacted. Choose a newer one, or reload to see the latest."],
   [/future revision/, "That revision does not exist yet."],
@@ -52,7 +53,7 @@ export function Loaded({ result, loading, children }) {
 
 /** Warns if some ScanRevisions come from a node without a majority. */
 export function PossiblyStale({ revisions, brief }) {
-  const reason = `No majority has confirmed this, and the node's copy ends at revision ${revisions?.latest}.`;
+  const reason = `No majority has confirmed this data. The node's own data ends at revision ${revisions?.latest}.`;
   return (
     revisions?.possibly_stale &&
     html`<${Notice} tone="warn"><b title=${reason}>Possibly stale.</b> ${!brief && reason}<//>`
