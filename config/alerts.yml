@@ -30,7 +30,9 @@ groups:
           severity: critical
         annotations:
           summary: "Prometheus reaches no node of {{ $labels.cluster_name }}"
-          description: "Either all nodes are down, or Prometheus is cut off from them. No other alert can fire meanwhile."
+          description: >-
+            Either all nodes are down, or Prometheus cannot reach their metrics ports. Run `lattice status` to tell
+            which. No other alert can fire meanwhile.
           runbook_url: docs/troubleshooting.md#latticeclusterdown
 
       # A group without a leader raises LatticeNoLeader instead.
@@ -46,8 +48,8 @@ groups:
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} cannot serve linearizable reads"
           description: >-
-            Its clients receive UNAVAILABLE. Check that it reaches the leader (lattice_leader_elected) and that its
-            cached manifest is fresh (lattice_cp_cache_state).
+            Its clients receive UNAVAILABLE. Run `lattice status` to see whether the node has lost its leader
+            (lattice_leader_elected) or the control plane (lattice_cp_cache_state).
           runbook_url: docs/troubleshooting.md#latticecannotlinearize
 
       - alert: LatticeControlPlaneCacheNotFresh
@@ -60,8 +62,9 @@ groups:
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has not heard from the control plane"
           description: >-
-            The manifest is in state {{ $value }} (1: Cached, 2: Stale, 3: Expired). From state 2 on, linearizable reads
-            are refused. In state 3, lease grants and administration are refused too.
+            The node's cached copy of the cluster's configuration (the manifest) is in state {{ $value }} (1: Cached, 2:
+            Stale, 3: Expired). From state 2 on, linearizable reads are refused. In state 3, lease grants and
+            administration are refused too. Bring the control plane back, or repair the node's connection to it.
           runbook_url: docs/troubleshooting.md#latticecontrolplanecachenotfresh
 
       - alert: LatticeManifestRefused
@@ -74,8 +77,9 @@ groups:
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} refuses the control plane's manifest"
           description: >-
-            The previous manifest stays in effect, but it ages until linearizable reads are refused. The log and
-            `lattice cp show` report what is wrong.
+            The node keeps using the previous manifest (the cluster's configuration), and refuses linearizable reads
+            once that is too old. Run `lattice cp show` or read the node's log to see the error, and correct the
+            manifest now.
           runbook_url: docs/troubleshooting.md#latticemanifestrefused
 
       # Other codes are refusals that clients handle, as for an expired token. Calls that wait also end by their clients' choice.
@@ -92,7 +96,9 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} fails {{ $value | humanizePercentage }} of its calls"
-          description: "lattice_adapter_etcd_errors_total shows the operation and the status code."
+          description: >-
+            Look up the operations and status codes in the metric lattice_adapter_etcd_errors_total, and the errors'
+            texts in the clients' logs.
           runbook_url: docs/troubleshooting.md#latticeerrorratehigh
 
       - alert: LatticeRevisionStalled
@@ -106,9 +112,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "No revision of {{ $labels.cluster_name }} changes, and puts fail or time out"
+          summary: "The revisions of {{ $labels.cluster_name }} are not advancing, and puts fail or time out"
           description: >-
-            Nothing is written. lattice_adapter_etcd_errors_total shows the status codes of the puts.
+            Nothing is being written. Run `lattice status` to find the cause. The metric
+            lattice_adapter_etcd_errors_total shows the status codes of the puts.
           runbook_url: docs/troubleshooting.md#latticerevisionstalled
 
       - alert: LatticeNoLeader
@@ -121,8 +128,8 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.cluster_name }} has no leader"
           description: >-
-            Writes and linearizable reads wait and time out. A majority of the voters must be running and must reach
-            each other on their Raft ports.
+            Writes and linearizable reads wait and time out. Run `lattice status`, start the voters that are down, and
+            check that a majority of them can reach each other on their Raft ports.
           runbook_url: docs/troubleshooting.md#latticenoleader
 
       # Each node that has restarted explains one change. The half allows for the extrapolation of increase().
@@ -156,7 +163,9 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} does not respond to any other node"
-          description: "That node is down or cut off. One more failure may cost the majority."
+          description: >-
+            The node is down or cut off. Start it, or repair its network connection. If one more node fails, the cluster
+            may lose its majority.
           runbook_url: docs/troubleshooting.md#latticenodedown
 
       - alert: LatticeReplicaLags
@@ -170,7 +179,9 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} is {{ $value }} log entries behind"
-          description: "The node runs, but is too slow or is still catching up. One more failure may cost the majority."
+          description: >-
+            The node runs, but is too slow or is still catching up. If the lag does not fall, check its disks and its
+            connection to the leader. If one more node fails, the cluster may lose its majority.
           runbook_url: docs/troubleshooting.md#latticereplicalags
 
       - alert: LatticeNodeSick
@@ -181,10 +192,11 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} is much worse than its peers ({{ $labels.cause }})"
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} performs much worse than its peers ({{ $labels.cause }})"
           description: >-
-            The node gives up leadership and relays its clients where that helps (lattice_node_sick_groups). If another
-            node fails, all writes depend on this one. `lattice status` shows the measurements.
+            The node gives up leadership, and forwards its clients' requests to a healthy node where that helps
+            (lattice_node_sick_groups). If another node fails, all writes depend on this one. Run `lattice status` to
+            see the measurements and what to check.
           runbook_url: docs/troubleshooting.md#latticenodesick
 
       - alert: LatticeSyncSlow
@@ -198,8 +210,8 @@ groups:
         annotations:
           summary: "1% of the Raft log's fsyncs on node {{ $labels.member }} of {{ $labels.cluster_name }} take more than {{ $value | humanizeDuration }}"
           description: >-
-            Every write waits for an fsync on a majority of the voters. The volume of paths.wal_dir is too slow or too
-            busy.
+            The volume of paths.wal_dir is too slow or too busy, and every write waits for an fsync on a majority of the
+            voters. Move other load off that volume, or give the Raft log an SSD of its own.
           runbook_url: docs/troubleshooting.md#latticesyncslow
 
       - alert: LatticeStoreDamaged
@@ -212,7 +224,8 @@ groups:
           summary: "A file in the store of node {{ $labels.member }} of {{ $labels.cluster_name }} is damaged"
           description: >-
             The member has stopped leading and serving, and the other members keep taking writes. It normally repairs
-            itself, which ends this alert. `lattice status` names the file, and shows the progress or why there is none.
+            itself, which ends this alert. Run `lattice status` to see the file and how the repair is going, and check
+            the disk and the kernel log.
           runbook_url: docs/troubleshooting.md#latticestoredamaged
 
       - alert: LatticeDiskFailing
@@ -224,7 +237,8 @@ groups:
         annotations:
           summary: "The store of node {{ $labels.member }} of {{ $labels.cluster_name }} is damaged again within a day of its repair"
           description: >-
-            The member does not repair itself again, and may exit. Replace its disk (docs/replace-a-disk.md).
+            The disk is probably failing. The member does not repair itself a second time, and may exit. Replace its
+            disk (docs/replace-a-disk.md).
           runbook_url: docs/troubleshooting.md#latticediskfailing
 
       - alert: LatticeMemberCorrupt
@@ -236,7 +250,7 @@ groups:
         annotations:
           summary: "A member's data for tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} differs from that of the majority"
           description: >-
-            The tenant's writes fail. `etcdctl alarm list` names the member. Replace its data first, and then run
+            The tenant's writes fail. Run `etcdctl alarm list` to find the member. Replace its data first, and then run
             `etcdctl alarm disarm`.
           runbook_url: docs/troubleshooting.md#latticemembercorrupt
 
@@ -267,7 +281,8 @@ groups:
         annotations:
           summary: "The backup of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} is {{ $value | humanizeDuration }} behind"
           description: >-
-            Losing the cluster now would lose the changes of that time. `lattice backup status` shows the last failure.
+            If the cluster were lost now, the changes of that period would be lost too. Run `lattice backup status` to
+            see the last failure.
           runbook_url: docs/troubleshooting.md#latticebackuplags
 
       - alert: LatticeBackupFailing
@@ -281,7 +296,9 @@ groups:
           severity: warning
         annotations:
           summary: "Attempts to back up tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} fail"
-          description: "The leader cannot write a segment or a base. `lattice backup status` shows the reason."
+          description: >-
+            The leader cannot write recent changes (a segment) or a full copy (a base) to the backup's location. Run
+            `lattice backup status` to see the error.
           runbook_url: docs/troubleshooting.md#latticebackupfailing
 
       - alert: LatticeBackupNotConfigured
@@ -295,8 +312,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has no backup.to"
-          description: "Other nodes have one. This node's tenants are not backed up while it leads their group."
+          summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has no backup location (backup.to)"
+          description: >-
+            The other nodes have one. This node's tenants are not backed up while it leads their group. Give it the same
+            configuration sections `backup` and `encryption` as the others, and restart it.
           runbook_url: docs/troubleshooting.md#latticebackupnotconfigured
 
       # The hour is for a first base. Raise it if your bases take longer.
@@ -312,8 +331,8 @@ groups:
         annotations:
           summary: "The newest revisions of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} cannot be restored"
           description: >-
-            The backup has had no usable base for an hour. `lattice backup status` shows whether it fails, or waits for
-            the upgrade of a member.
+            The backup has had no usable base (full copy) for an hour. Save a snapshot now. Then run
+            `lattice backup status` to see whether the backup fails, or waits for the upgrade of a member.
           runbook_url: docs/troubleshooting.md#latticebackupnotrestorable
 
       - alert: LatticeBackupGap
@@ -325,8 +344,9 @@ groups:
         annotations:
           summary: "The backup of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} has a gap"
           description: >-
-            Compacted history was dropped {{ $value | humanizeDuration }} ago, before it was backed up. The revisions
-            from there to the next base cannot be restored.
+            Compacted history was discarded {{ $value | humanizeDuration }} ago, before it was backed up. The revisions
+            from there to the next base (full copy) cannot be restored. Run `lattice backup status` to see why the
+            backup fell behind.
           runbook_url: docs/troubleshooting.md#latticebackupgap
 
       # Only the member that `lattice backup follow` calls sees the progress. If you run it with --once from a timer, raise
@@ -341,8 +361,9 @@ groups:
         annotations:
           summary: "The standby or restore of tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} has stopped"
           description: >-
-            For {{ $value | humanizeDuration }}, it has neither imported anything nor been found up to date. Promoting
-            it now would lose the changes of that time.
+            For {{ $value | humanizeDuration }}, it has neither imported anything nor been confirmed as up to date.
+            Promoting it now would lose the changes of that period. Fix the error that `lattice backup follow` or
+            `lattice backup restore` printed, and run the command again.
           runbook_url: docs/troubleshooting.md#latticestandbystalled
 
       - alert: LatticeAdoptionFailing
@@ -353,10 +374,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} is not known to equal the etcd that it follows"
+          summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} may be out of sync with the etcd that it replicates from"
           description: >-
-            Following has stopped or lags, the hashes differ, or etcd has an alarm. The tenant's backup may lack etcd's
-            changes.
+            Replication from etcd has stopped or lags, the hashes of the data differ, or etcd has an alarm. The tenant's
+            backup may lack etcd's changes. Run `lattice adopt status --tenant NAME` to see the cause.
           runbook_url: docs/troubleshooting.md#latticeadoptionfailing
 
       - alert: LatticeTenantThrottled
@@ -368,7 +389,9 @@ groups:
           severity: info
         annotations:
           summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} exceeds its rate quota"
-          description: "{{ $value }} requests per second are refused with RESOURCE_EXHAUSTED."
+          description: >-
+            {{ $value }} requests per second are refused with RESOURCE_EXHAUSTED. Run `lattice top --tenant NAME` to
+            find the client, and reduce its load or raise the quota.
           runbook_url: docs/troubleshooting.md#latticetenantthrottled
 
       - alert: LatticeStaleRouting
@@ -381,8 +404,9 @@ groups:
         annotations:
           summary: "Clients of {{ $labels.cluster_name }} send an outdated routing epoch"
           description: >-
-            {{ $value }} requests per second are refused with FAILED_PRECONDITION. Clients must use the tenant's current
-            routing epoch.
+            {{ $value }} requests per second are refused with FAILED_PRECONDITION. The epoch rises when a tenant moves.
+            Make the clients send the current one in the metadata lattice-routing-epoch, or none.
+            `lattice tenant show NAME` prints it.
           runbook_url: docs/troubleshooting.md#latticestalerouting
 
       - alert: LatticeFileDescriptorsLow
@@ -394,7 +418,9 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.cluster_name }} has nearly used up its file descriptors"
-          description: "Raise LimitNOFILE, or lower listeners.grpc.max_connections."
+          description: >-
+            Look for a client that leaks connections. Otherwise raise the limit on open files (LimitNOFILE in systemd)
+            or lower listeners.grpc.max_connections, and restart the node.
           runbook_url: docs/troubleshooting.md#latticefiledescriptorslow
 
       # The 21 days are the default of telemetry.certificate_warning_days. Lower both for short-lived certificates.
@@ -406,7 +432,8 @@ groups:
           severity: warning
         annotations:
           summary: "A {{ $labels.kind }} certificate on node {{ $labels.member }} of {{ $labels.cluster_name }} expires in {{ $value | humanizeDuration }}"
-          description: "New connections will fail from then on. `lattice status` names the certificate."
+          description: >-
+            New connections will fail from then on. Run `lattice status` to see which certificate it is, and replace it.
           runbook_url: docs/troubleshooting.md#latticecertificateexpires
 
       - alert: LatticeDiskSpaceLow
@@ -418,5 +445,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of paths.{{ $labels.directory }} on node {{ $labels.member }} of {{ $labels.cluster_name }} is nearly full"
-          description: "A node stops when its disk is full."
+          description: >-
+            A node stops when its disk is full. Enlarge the disk, remove other files from it, or free space in the store
+            (docs/free-space.md).
           runbook_url: docs/troubleshooting.md#latticediskspacelow
