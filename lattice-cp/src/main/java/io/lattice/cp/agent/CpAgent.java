@@ -190,8 +190,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             if (age == null) {
                 age = settings.limits().expiry().plusMillis(1);
                 LOG.warn(
-                        "the manifest on the disk, {}, is from another boot: how old it is can't be"
-                                + " told, so it counts as expired",
+                        "the cached manifest {} was saved before this machine rebooted, so its age is unknown. It counts as expired until the control plane responds.",
                         loaded.documents().digest());
             }
             LOG.info(
@@ -203,7 +202,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             copiedDigest = loaded.documents().digest();
             copiedNanos = nanos.getAsLong() - age.toNanos();
         } catch (IOException e) {
-            LOG.warn("the copy of the manifest on the disk isn't used: {}", e.getMessage());
+            LOG.warn("ignoring the manifest that is cached on disk, and waiting for the control plane instead: {}", e.getMessage());
         }
     }
 
@@ -256,7 +255,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (ControlPlaneException e) {
             if (!closed) {
                 if (outage == null) {
-                    LOG.warn("the control plane doesn't answer: {}", e.getMessage());
+                    LOG.warn("the control plane does not respond, and this node keeps trying: {}", e.getMessage());
                 } else {
                     LOG.debug("the control plane still doesn't answer: {}", e.getMessage());
                 }
@@ -266,7 +265,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (RuntimeException e) {
             // An unexpected failure must not end the polling. Meanwhile the manifest's growing age
             // makes the failure visible.
-            LOG.error("the manifests can't be followed at the moment", e);
+            LOG.error("cannot update the manifest from the control plane, and will try again", e);
             outage = e.toString();
             return false;
         }
@@ -286,7 +285,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
     private void take(Reading reading, boolean told) {
         if (clusterId != 0 && clusterId != reading.clusterId()) {
             LOG.warn(
-                    "the control plane at {} is another cluster than before: found {}; before {}",
+                    "the control plane at {} now has the cluster ID {} instead of {}. Unless it was rebuilt or restored, check that this endpoint is the right cluster.",
                     client.endpoint(),
                     Long.toHexString(reading.clusterId()),
                     Long.toHexString(clusterId));
@@ -369,10 +368,10 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         RefusedManifest now = new RefusedManifest(revision, problems);
         refused = now;
         LOG.error(
-                "the manifest of the control plane is refused, and {}:\n{}",
+                "the control plane's manifest is invalid, and {}. Fix these problems with `lattice cp apply`:\n{}",
                 cache.held().documents() == null
-                        ? "there was none before"
-                        : "the one before stays in force",
+                        ? "this node has no earlier one to use"
+                        : "this node keeps using the previous one",
                 now.describe());
     }
 
@@ -397,8 +396,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (IOException e) {
             if (!copyFails) {
                 LOG.error(
-                        "the manifest can't be kept on the disk: a start while the control plane is"
-                                + " away will lack it",
+                        "cannot save the manifest to disk. If this node restarts while the control plane is unreachable, it will not have the current manifest.",
                         e);
             }
             copyFails = true;
@@ -414,7 +412,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         pauses.tell();
         try {
             if (!thread.join(STOP_TIME)) {
-                LOG.warn("the agent of the control plane has not ended after {}", STOP_TIME);
+                LOG.warn("the thread that watches the control plane did not stop within {}", STOP_TIME);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

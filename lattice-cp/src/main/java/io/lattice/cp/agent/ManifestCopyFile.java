@@ -98,7 +98,7 @@ final class ManifestCopyFile {
     private static void writeFully(FileChannel out, ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             if (out.write(bytes) < 0) {
-                throw new IOException("the file takes no more bytes");
+                throw new IOException("cannot write any more bytes to the file");
             }
         }
     }
@@ -120,13 +120,13 @@ final class ManifestCopyFile {
         }
         byte[] bytes = Files.readAllBytes(file);
         if (bytes.length <= DIGEST_CHARACTERS || bytes[DIGEST_CHARACTERS] != '\n') {
-            throw new IOException(file + " is damaged: it begins with no digest");
+            throw new IOException(file + " is damaged: it does not begin with a digest");
         }
         String digest = new String(bytes, 0, DIGEST_CHARACTERS, StandardCharsets.US_ASCII);
         byte[] content = Arrays.copyOfRange(bytes, DIGEST_CHARACTERS + 1, bytes.length);
         if (!Sha256.tagged(content).equals(digest)) {
             throw new IOException(
-                    "%s is damaged: found digest %s; allowed %s"
+                    "%s is damaged: its content has the digest %s, but it was saved with %s"
                             .formatted(file, Sha256.tagged(content), digest));
         }
         ManifestCopy copy = parse(content);
@@ -137,14 +137,14 @@ final class ManifestCopyFile {
             case ManifestDocuments.Outcome.Good(ManifestDocuments documents) -> {
                 if (!documents.digest().equals(copy.getDigest())) {
                     throw new IOException(
-                            "%s is of another version: found manifest %s; allowed %s"
+                            "%s was written by another version of Lattice: this version computes the digest %s for its manifest, but the file says %s"
                                     .formatted(file, documents.digest(), copy.getDigest()));
                 }
                 yield new Loaded(documents, copy.getConfirmedRevision(), age(copy));
             }
             case ManifestDocuments.Outcome.Refused refused ->
                     throw new IOException(
-                            file + " holds a manifest that is refused: " + refused.problems());
+                            file + " holds an invalid manifest: " + refused.problems());
         };
     }
 

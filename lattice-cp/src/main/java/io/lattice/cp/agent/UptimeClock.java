@@ -34,7 +34,7 @@ interface UptimeClock {
                                 .longValue(),
                         System.currentTimeMillis());
             } catch (NumberFormatException | IndexOutOfBoundsException e) {
-                throw new IOException("/proc/uptime can't be understood: " + uptime, e);
+                throw new IOException("cannot parse /proc/uptime: " + uptime, e);
             }
         };
     }

@@ -12,11 +12,11 @@ public record CacheLimits(Duration ttl, Duration grace) {
     public CacheLimits {
         if (ttl.isNegative() || ttl.isZero() || grace.isNegative()) {
             throw new IllegalArgumentException(
-                    "cache limits: found ttl "
+                    "invalid cache TTL "
                             + ttl
-                            + " and grace "
+                            + " or grace period "
                             + grace
-                            + "; allowed a positive ttl and a grace of 0 or more");
+                            + ": expected a positive TTL and a grace period of 0 or more");
         }
     }
 

@@ -28,14 +28,14 @@ public final class CallFailures {
         Throwable cause = status.getCause();
         if (cause == null) {
             String advice =
-                    secure ? "" : "; if it is running and uses TLS, give certificates and https://";
+                    secure ? "" : "; if it is running and uses TLS, use an https:// URL and pass certificates";
             return text.equals("Network closed for unknown reason")
                     ? "the endpoint has closed the connection" + advice
                     : text;
         }
         if (cause instanceof NotSslRecordException
                 || (cause instanceof ClosedChannelException && text.contains("TLS negotiation"))) {
-            return "the endpoint has ended the TLS handshake; if it is running and speaks plain text, write http://";
+            return "the endpoint has ended the TLS handshake; if it is running without TLS, use an http:// URL";
         }
         if (Throwables.getCausalChain(cause).stream()
                 .anyMatch(CertPathBuilderException.class::isInstance)) {

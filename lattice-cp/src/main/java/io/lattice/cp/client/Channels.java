@@ -48,7 +48,7 @@ public final class Channels {
             builder.sslContext(tls);
         } else {
             throw new IllegalArgumentException(
-                    "endpoint " + endpoint + ": found no certificates; allowed with them only");
+                    "the endpoint " + endpoint + " uses https, but no certificates are configured");
         }
         return builder;
     }
@@ -66,7 +66,7 @@ public final class Channels {
                     .build();
         } catch (SSLException e) {
             throw new ControlPlaneException(
-                    "the certificates for the control plane can't be used: " + e.getMessage(), e);
+                    "cannot use the certificates for the control plane: " + e.getMessage(), e);
         }
     }
 }

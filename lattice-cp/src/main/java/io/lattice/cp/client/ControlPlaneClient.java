@@ -110,7 +110,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     private static ControlPlaneException unanswered(
             List<String> failures, @Nullable StatusRuntimeException last) {
         if (last == null) {
-            throw new IllegalArgumentException("endpoints: found none; allowed 1 or more");
+            throw new IllegalArgumentException("at least one endpoint is required");
         }
         return new ControlPlaneException(String.join("; ", failures), last);
     }
@@ -128,7 +128,7 @@ public final class ControlPlaneClient implements AutoCloseable {
         return endpoint
                 + ": "
                 + text
-                + (plain && mayWantTls(status) ? "; does it want https?" : "");
+                + (plain && mayWantTls(status) ? "; if it uses TLS, use an https:// URL" : "");
     }
 
     /// Returns whether the failure suggests a server that does not speak plaintext HTTP/2.
@@ -169,11 +169,7 @@ public final class ControlPlaneClient implements AutoCloseable {
             if (bytes > READING_BYTES_MAX) {
                 throw Status.OUT_OF_RANGE
                         .withDescription(
-                                "found more than "
-                                        + READING_BYTES_MAX
-                                        + " bytes under "
-                                        + prefix
-                                        + "; allowed at most that")
+                                "the keys under " + prefix + " exceed the limit of " + READING_BYTES_MAX + " bytes")
                         .asRuntimeException();
             }
             if (!page.getMore() || page.getKvsCount() == 0) {

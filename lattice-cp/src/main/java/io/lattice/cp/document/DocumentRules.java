@@ -50,7 +50,7 @@ final class DocumentRules {
         DocumentRules rules = new DocumentRules(draft);
         if (rules.groupNames.isEmpty()) {
             // This is never intended: deleting the prefix by mistake must not remove all tenants.
-            rules.add(ManifestDocuments.GROUPS, "", "no group", "at least one");
+            rules.add(ManifestDocuments.GROUPS, "", "the manifest has no group, but needs at least one");
         }
         rules.groups.forEach(rules::group);
         rules.nodes();
@@ -60,13 +60,17 @@ final class DocumentRules {
         return rules.problems;
     }
 
-    private void add(String document, String field, String found, String allowed) {
-        problems.add(new Problem(document, field, found, allowed));
+    private void add(String document, String field, String message) {
+        problems.add(new Problem(document, field, message));
+    }
+
+    private void invalid(String document, String field, String value, String expected) {
+        problems.add(new Problem(document, field, value, expected));
     }
 
     private void name(String key, String name) {
         if (!Shape.NAME.matches(name)) {
-            add(key, "", "the name " + JsonDocument.quote(name), Shape.NAME.allowed());
+            add(key, "", "invalid name " + Problem.quote(name) + ": expected " + Shape.NAME.expected());
         }
     }
 
@@ -84,8 +88,7 @@ final class DocumentRules {
                 add(
                         key,
                         "shared",
-                        JsonDocument.quote(listing.getIdentity()) + " twice",
-                        "each identity once");
+                        Problem.quote(listing.getIdentity()) + " is listed twice");
             }
         }
         int bytes = Revocations.bytes(access);
@@ -93,9 +96,8 @@ final class DocumentRules {
             add(
                     key,
                     "",
-                    bytes + " bytes",
-                    "at most %d: after `lattice cluster close`, the oldest revocations make room"
-                            .formatted(Revocations.BYTES_MAX));
+                    "the document has %d bytes, which exceeds the limit of %d. Run `lattice cluster close`, after which the oldest revocations are dropped to make room."
+                            .formatted(bytes, Revocations.BYTES_MAX));
         }
     }
 
@@ -112,7 +114,7 @@ final class DocumentRules {
                 shape(key, at + ".clientUrls", url, Shape.URL);
             }
             if (!ids.add(replica.getNodeId())) {
-                add(key, at, "the node id twice", "each node id once in a group");
+                add(key, at, "this node is listed twice in the group");
             }
             if (replica.getRole() == Replica.Role.VOTER) {
                 voters++;
@@ -122,8 +124,9 @@ final class DocumentRules {
             add(
                     key,
                     "replicas",
-                    group.getReplicasCount() == 0 ? "none" : "listeners only",
-                    "at least one voter");
+                    group.getReplicasCount() == 0
+                            ? "the group has no replicas, but needs at least one voter"
+                            : "the group has only learners (role LISTENER), but needs at least one voter");
         }
     }
 
@@ -132,8 +135,9 @@ final class DocumentRules {
             add(
                     key,
                     field,
-                    value.isEmpty() ? "nothing" : JsonDocument.quote(value),
-                    shape.allowed());
+                    value.isEmpty()
+                            ? "missing value: expected " + shape.expected()
+                            : Problem.invalid(JsonDocument.quote(value), shape.expected()));
         }
     }
 
@@ -162,16 +166,16 @@ final class DocumentRules {
                     add(
                             key,
                             at + ".raftAddress",
-                            JsonDocument.quote(replica.getRaftAddress()),
-                            JsonDocument.quote(address) + ", the node's in another place");
+                            "this node has the address %s here, but %s elsewhere in the manifest. Use the same address everywhere."
+                                    .formatted(Problem.quote(replica.getRaftAddress()), Problem.quote(address)));
                 }
                 if (known != null
                         && !known.getClientUrlsList().equals(replica.getClientUrlsList())) {
                     add(
                             key,
                             at + ".clientUrls",
-                            replica.getClientUrlsList().toString(),
-                            known.getClientUrlsList() + ", the node's in another place");
+                            "this node has the client URLs %s here, but %s elsewhere in the manifest. Use the same URLs everywhere."
+                                    .formatted(Problem.shorten(replica.getClientUrlsList().toString()), known.getClientUrlsList()));
                 }
                 address(
                         key,
@@ -190,8 +194,8 @@ final class DocumentRules {
             add(
                     key,
                     field,
-                    JsonDocument.quote(address) + ", which is the address of " + holder,
-                    "an address of its own");
+                    "%s is already the address of node %s. Give each node its own address."
+                            .formatted(Problem.quote(address), holder));
         }
     }
 
@@ -200,8 +204,9 @@ final class DocumentRules {
             add(
                     key,
                     field,
-                    group.isEmpty() ? "nothing" : JsonDocument.quote(group),
-                    groupNames.isEmpty() ? "a group" : "one of " + String.join(", ", groupNames));
+                    (group.isEmpty() ? "missing value" : "unknown group " + Problem.quote(group))
+                            + ": expected "
+                            + (groupNames.isEmpty() ? "the name of a group" : "one of " + String.join(", ", groupNames)));
         }
     }
 
@@ -215,7 +220,7 @@ final class DocumentRules {
         groupName(key, "moveTo", tenant.getMoveTo());
         range(key, "moveEpoch", tenant.getMoveEpoch(), tenant.getSince() + 1, Long.MAX_VALUE);
         if (tenant.getMoveTo().equals(tenant.getGroup())) {
-            add(key, "moveTo", "the tenant's own group", "another group");
+            add(key, "moveTo", "the tenant cannot move to the group that it is already in");
         }
     }
 
@@ -264,13 +269,13 @@ final class DocumentRules {
                 0,
                 REVISIONS_MAX);
         if (compaction.hasRetentionSeconds() && compaction.hasRetentionRevisions()) {
-            add(key, "autoCompaction", "retentionSeconds and retentionRevisions", "one of the two");
+            add(key, "autoCompaction", "retentionSeconds and retentionRevisions cannot be used together");
         }
     }
 
     private void range(String key, String field, long value, long least, long most) {
         if (value < least || value > most) {
-            add(
+            invalid(
                     key,
                     field,
                     Long.toString(value),
@@ -300,7 +305,7 @@ final class DocumentRules {
 
     private void notBelow(String key, String field, long value, long least, String lower) {
         if (value < least) {
-            add(key, field, Long.toString(value), least + " or more, as " + lower + " says");
+            invalid(key, field, Long.toString(value), "at least " + lower + ", which is " + least);
         }
     }
 
@@ -329,8 +334,8 @@ final class DocumentRules {
                 add(
                         key,
                         "",
-                        "the name " + JsonDocument.quote(name),
-                        "another name: by chance this one makes the same keyspace as " + other);
+                        "the name %s happens to hash to the same internal ID as tenant %s. Choose another name."
+                                .formatted(Problem.quote(name), other));
             }
         });
     }
@@ -347,11 +352,10 @@ final class DocumentRules {
                 add(
                         key,
                         field,
-                        JsonDocument.quote(value)
+                        Problem.quote(value)
                                 + (holder.equals(tenant)
-                                        ? " twice"
-                                        : ", which stands for tenant " + holder),
-                        "each of them once, for one tenant");
+                                        ? " is listed twice"
+                                        : " already belongs to tenant " + holder + ", and cannot be shared"));
             }
         }
     }

@@ -28,14 +28,18 @@ import org.jspecify.annotations.Nullable;
 final class JsonDocument {
     private static final int NUMBER_CHARACTERS_MAX = 40;
 
-    /// Receives each problem: the field's path, the value found, and the values allowed.
+    /// Receives each problem: the field's path and the message.
     private final Sink sink;
 
     private final JsonReader reader;
 
     @FunctionalInterface
     interface Sink {
-        void problem(String field, String found, String allowed);
+        void problem(String field, String message);
+
+        default void invalid(String field, String value, String expected) {
+            problem(field, Problem.invalid(value, expected));
+        }
     }
 
     private JsonDocument(JsonReader reader, Sink sink) {
@@ -67,12 +71,12 @@ final class JsonDocument {
         try {
             part.read(document);
             if (reader.peek() != JsonToken.END_DOCUMENT) {
-                sink.problem("", "more text after the document", "one JSON object");
+                sink.problem("", "unexpected text after the end of the JSON object");
             }
         } catch (Broken e) {
-            sink.problem("", e.getMessage(), "JSON");
+            sink.problem("", "invalid JSON: " + Problem.shorten(e.getMessage()));
         } catch (IOException | IllegalStateException e) {
-            sink.problem("", syntax(e), "JSON");
+            sink.problem("", "invalid JSON: " + Problem.shorten(syntax(e)));
         }
     }
 
@@ -81,10 +85,10 @@ final class JsonDocument {
         String message =
                 e instanceof MalformedJsonException
                         ? String.valueOf(e.getMessage())
-                        : "text that ends too early";
+                        : "the text ends too early";
         return message.lines()
                 .findFirst()
-                .orElse("text that isn't JSON")
+                .orElse("syntax error")
                 .replaceFirst("^Use JsonReader.* to accept malformed", "malformed");
     }
 
@@ -142,7 +146,7 @@ final class JsonDocument {
         while (reader.hasNext()) {
             String name = reader.nextName();
             if (seen.put(name, name) != null) {
-                sink.problem(join(path, name), "the member twice", "each member once");
+                sink.problem(join(path, name), "this name appears twice in the same object");
                 reader.skipValue();
             } else {
                 member.accept(name, this);
@@ -151,11 +155,11 @@ final class JsonDocument {
         reader.endObject();
     }
 
-    private boolean begins(JsonToken token, String path, String allowed) throws IOException {
+    private boolean begins(JsonToken token, String path, String expected) throws IOException {
         if (reader.peek() == token) {
             return true;
         }
-        sink.problem(path, taken(), allowed);
+        sink.invalid(path, taken(), expected);
         return false;
     }
 
@@ -175,11 +179,10 @@ final class JsonDocument {
             if (field == null) {
                 sink.problem(
                         at,
-                        "a field that does not exist",
-                        names(target.getDescriptorForType().getFields()));
+                        "unknown field: expected one of " + names(target.getDescriptorForType().getFields()));
                 reader.skipValue();
             } else if (seen.put(field, name) != null) {
-                sink.problem(at, "the field twice", "each field once");
+                sink.problem(at, "this field is set twice");
                 reader.skipValue();
             } else if (reader.peek() == JsonToken.NULL) {
                 reader.nextNull();
@@ -248,7 +251,7 @@ final class JsonDocument {
     }
 
     private @Nullable Object text(String path) throws IOException {
-        return begins(JsonToken.STRING, path, "text") ? reader.nextString() : null;
+        return begins(JsonToken.STRING, path, "a string") ? reader.nextString() : null;
     }
 
     private @Nullable Object bool(String path) throws IOException {
@@ -261,14 +264,14 @@ final class JsonDocument {
             String text = reader.nextString();
             Long value = wholeNumber(text);
             if (value == null) {
-                sink.problem(
+                sink.invalid(
                         path,
                         token == JsonToken.STRING ? quote(text) : text,
                         "a whole number of at most 63 bits");
             }
             return value;
         }
-        sink.problem(path, taken(), "a whole number");
+        sink.invalid(path, taken(), "a whole number");
         return null;
     }
 
@@ -285,12 +288,12 @@ final class JsonDocument {
 
     private @Nullable Object constant(EnumDescriptor type, String path) throws IOException {
         JsonToken token = reader.peek();
-        String allowed =
+        String expected =
                 type.getValues().stream()
                         .map(EnumValueDescriptor::getName)
                         .collect(Collectors.joining(" or "));
         if (token != JsonToken.NUMBER && token != JsonToken.STRING) {
-            sink.problem(path, taken(), allowed);
+            sink.invalid(path, taken(), expected);
             return null;
         }
         String text = reader.nextString();
@@ -300,7 +303,7 @@ final class JsonDocument {
             value = type.findValueByNumber(number.intValue());
         }
         if (value == null) {
-            sink.problem(path, token == JsonToken.STRING ? quote(text) : text, allowed);
+            sink.invalid(path, token == JsonToken.STRING ? quote(text) : text, expected);
         }
         return value;
     }
@@ -316,9 +319,9 @@ final class JsonDocument {
                 reader.nextNull();
                 yield "null";
             }
-            case BEGIN_OBJECT -> skipped("an object");
-            case BEGIN_ARRAY -> skipped("an array");
-            case END_DOCUMENT -> "nothing";
+            case BEGIN_OBJECT -> skipped("{…}");
+            case BEGIN_ARRAY -> skipped("[…]");
+            case END_DOCUMENT -> "(none)";
             case NAME, END_OBJECT, END_ARRAY ->
                     throw new IllegalStateException("no value at " + reader.getPath());
         };

@@ -99,8 +99,8 @@ public final class ManifestDocuments {
                             new Problem(
                                     PREFIX,
                                     "",
-                                    values.size() + " keys",
-                                    "at most " + DOCUMENTS_MAX)));
+                                    "there are %d keys under this prefix, which exceeds the limit of %d"
+                                            .formatted(values.size(), DOCUMENTS_MAX))));
         }
         List<Problem> problems = new ArrayList<>();
         new TreeMap<>(values).forEach((key, value) -> read(key, value, draft, problems));
@@ -131,8 +131,7 @@ public final class ManifestDocuments {
                     new Problem(
                             key,
                             "",
-                            "a key of an unknown kind",
-                            "%s<tenant>, %s<group>, %s<node> and %s"
+                            "unknown kind of key: expected %s<tenant>, %s<group>, %s<node> or %s"
                                     .formatted(TENANTS, GROUPS, NODES, ACCESS)));
         }
     }
@@ -140,7 +139,7 @@ public final class ManifestDocuments {
     private static @Nullable String text(String key, ByteString value, List<Problem> problems) {
         if (value.size() > DOCUMENT_BYTES_MAX) {
             problems.add(
-                    new Problem(key, "", value.size() + " bytes", "at most " + DOCUMENT_BYTES_MAX));
+                    new Problem(key, "", "the document has %d bytes, which exceeds the limit of %d".formatted(value.size(), DOCUMENT_BYTES_MAX)));
             return null;
         }
         try {
@@ -149,7 +148,7 @@ public final class ManifestDocuments {
                     .decode(ByteBuffer.wrap(value.toByteArray()))
                     .toString();
         } catch (CharacterCodingException e) {
-            problems.add(new Problem(key, "", "text that isn't UTF-8", "JSON in UTF-8"));
+            problems.add(new Problem(key, "", "the document is not valid UTF-8"));
             return null;
         }
     }
@@ -160,8 +159,8 @@ public final class ManifestDocuments {
             JsonDocument.read(
                     json,
                     target,
-                    (field, found, allowed) ->
-                            problems.add(new Problem(key, field, found, allowed)));
+                    (field, message) ->
+                            problems.add(new Problem(key, field, message)));
         }
     }
 

@@ -30,7 +30,7 @@ public final class ManifestFiles {
     /// @param name the file's name in problem reports
     public void add(String name, String json) {
         JsonDocument.Sink sink =
-                (field, found, allowed) -> problems.add(new Problem(name, field, found, allowed));
+                (field, message) -> problems.add(new Problem(name, field, message));
         JsonDocument.members(
                 json,
                 sink,
@@ -61,8 +61,7 @@ public final class ManifestFiles {
                         default -> {
                             sink.problem(
                                     kind,
-                                    "a member that does not exist",
-                                    String.join(", ", GROUPS, TENANTS, NODES, ACCESS));
+                                    "unknown field: expected one of " + String.join(", ", GROUPS, TENANTS, NODES, ACCESS));
                             documents.skip();
                         }
                     }
@@ -73,7 +72,7 @@ public final class ManifestFiles {
         AccessDocument.Builder access = AccessDocument.newBuilder();
         document.message(access, ACCESS);
         if (hasAccess) {
-            sink.problem(ACCESS, "the document twice", "each document once");
+            sink.problem(ACCESS, "this document is defined twice");
         }
         hasAccess = true;
         draft.setAccess(access.build());
@@ -92,7 +91,7 @@ public final class ManifestFiles {
                     Message.Builder target = prototype.newBuilderForType();
                     value.message(target, kind + "." + name);
                     if (known.putIfAbsent(name, (T) target.build()) != null) {
-                        sink.problem(kind + "." + name, "the document twice", "each document once");
+                        sink.problem(kind + "." + name, "this document is defined twice");
                     }
                 });
     }

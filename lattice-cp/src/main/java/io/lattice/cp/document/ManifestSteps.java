@@ -68,10 +68,8 @@ public final class ManifestSteps {
                                 new Problem(
                                         ManifestDocuments.TENANTS + name,
                                         "",
-                                        stay(tenant),
-                                        stay(former)
-                                                + ": `lattice tenant` sets these fields, so begin"
-                                                + " with what `lattice cp show` prints"));
+                                        "cannot change (%s) to (%s), because only `lattice tenant` sets these fields. Start your edit from the output of `lattice cp show`."
+                                                .formatted(stay(former), Problem.shorten(stay(tenant)))));
                     }
                 });
         return problems;
@@ -93,10 +91,8 @@ public final class ManifestSteps {
                                 new Problem(
                                         key,
                                         "",
-                                        "the revoked identities "
-                                                + again
-                                                + " in a control plane that has gone back in time",
-                                        "a document without them, which `lattice cp apply` stores"));
+                                        "the control plane was restored to an earlier state, and lists the revoked identities %s again. Store the document without them, with `lattice cp apply`."
+                                                .formatted(Problem.shorten(again.toString()))));
                     }
                 });
         List<String> administrators = before.access().getAdministratorsList();
@@ -107,8 +103,8 @@ public final class ManifestSteps {
                     new Problem(
                             ManifestDocuments.ACCESS,
                             "administrators",
-                            "none in a control plane that has gone back in time",
-                            "one or more, such as " + administrators + ", which are in force"));
+                            "the control plane was restored to an earlier state, and has lost the administrators %s. Store at least one administrator with `lattice cp apply`."
+                                    .formatted(administrators)));
         }
         return problems;
     }
@@ -152,9 +148,8 @@ public final class ManifestSteps {
                                     new Problem(
                                             ManifestDocuments.TENANTS + name,
                                             "identities.certificates",
-                                            JsonDocument.quote(identity)
-                                                    + ", which a node's certificate has",
-                                            "an identity that only the tenant's clients have"));
+                                            Problem.quote(identity)
+                                                    + " is the host of a node, so that node's certificate has this identity too. Use an identity that only the tenant's clients have."));
                         }
                     }
                 });
@@ -185,8 +180,8 @@ public final class ManifestSteps {
                     new Problem(
                             key,
                             "replicas",
-                            "the voters " + voters,
-                            "at least one of the voters that are in force: " + former));
+                            "cannot replace all voters at once, from %s to %s. Keep at least one of the current voters in each change."
+                                    .formatted(former, Problem.shorten(voters.toString()))));
         }
     }
 
@@ -198,9 +193,8 @@ public final class ManifestSteps {
                     new Problem(
                             key,
                             "id",
-                            JsonDocument.quote(after.getId()),
-                            JsonDocument.quote(before.getId())
-                                    + ": that is in force, so begin with what `lattice cp show` prints"));
+                            "cannot change the group's ID from %s to %s. Start your edit from the output of `lattice cp show`."
+                                    .formatted(Problem.quote(before.getId()), Problem.quote(after.getId()))));
         }
     }
 
@@ -221,9 +215,8 @@ public final class ManifestSteps {
                     new Problem(
                             key,
                             "routingEpoch",
-                            Long.toString(after.getRoutingEpoch()),
-                            before.getRoutingEpoch()
-                                    + " or more: that is in force, and an epoch never goes back"));
+                            "cannot lower the routing epoch from %d to %d. Keep the current value, or raise it."
+                                    .formatted(before.getRoutingEpoch(), after.getRoutingEpoch())));
         }
         // With a new `since`, a group serves the tenant only if its log shows the move.
         boolean moved = after.getSince() != before.getSince() && after.getSince() > 0;
@@ -232,10 +225,8 @@ public final class ManifestSteps {
                     new Problem(
                             key,
                             "group",
-                            JsonDocument.quote(after.getGroup()),
-                            JsonDocument.quote(before.getGroup())
-                                    + ": that is in force, and only `lattice tenant move` takes a tenant's"
-                                    + " data along"));
+                            "cannot change the group from %s to %s, because the tenant's data would stay behind. Use `lattice tenant move`."
+                                    .formatted(Problem.quote(before.getGroup()), Problem.quote(after.getGroup()))));
         }
     }
 }

@@ -8,23 +8,23 @@ import java.util.regex.Pattern;
 /// The required format of a string field in a manifest document.
 ///
 /// @param accepts tests whether a string has the format
-/// @param allowed a human-readable description of the format
-record Shape(Predicate<String> accepts, String allowed) {
+/// @param expected a human-readable description of the format
+record Shape(Predicate<String> accepts, String expected) {
     static final Shape NAME =
             new Shape(
                     matching("[A-Za-z0-9][A-Za-z0-9._-]{0,62}"),
-                    "1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit");
+                    "1 to 63 letters, digits, '.', '_' or '-', starting with a letter or digit");
     static final Shape IDENTITY =
             new Shape(
                     matching("\\S(.{0,253}\\S)?"),
-                    "1 to 255 characters, none but inner ones blank");
+                    "1 to 255 characters, with no white space at the start or the end");
     static final Shape SERVER_NAME =
             new Shape(
                     matching("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?"), "a host name in lower case");
     static final Shape ADDRESS =
             new Shape(
                     Shape::isAddress,
-                    "host:port that the other nodes can dial, the port 1 to 65535");
+                    "a host:port that the other nodes can connect to, with a port from 1 to 65535");
     static final Shape URL = new Shape(Shape::isUrl, "http://host:port or https://host:port");
 
     boolean matches(String text) {

@@ -42,14 +42,14 @@ public record Manifest(
         for (Map.Entry<String, Tenant> entry : tenants.entrySet()) {
             if (!groups.containsKey(entry.getValue().group())) {
                 throw new IllegalArgumentException(
-                        "tenant %s: found group %s; allowed %s"
+                        "tenant %s is in the unknown group %s: expected one of %s"
                                 .formatted(
                                         entry.getKey(), entry.getValue().group(), groups.keySet()));
             }
         }
         if (tenants.values().stream().map(Tenant::keyspace).distinct().count() < tenants.size()) {
             throw new IllegalArgumentException(
-                    "found a keyspace of two tenants; allowed one each: " + tenants);
+                    "two tenants have the same keyspace: " + tenants);
         }
         Map<String, String> named = new HashMap<>();
         tenants.forEach((name, tenant) ->
@@ -59,7 +59,7 @@ public record Manifest(
                             String other = named.put(serverName, name);
                             if (other != null) {
                                 throw new IllegalArgumentException(
-                                        "server name %s: found tenants %s and %s; allowed one"
+                                        "the server name %s belongs to two tenants, %s and %s"
                                                 .formatted(serverName, other, name));
                             }
                         }));
@@ -118,12 +118,12 @@ public record Manifest(
         public Tenant {
             if (keyspace < 1) {
                 throw new IllegalArgumentException(
-                        "keyspace: found " + keyspace + "; allowed 1 or more");
+                        "invalid keyspace " + keyspace + ": expected 1 or more");
             }
             Objects.requireNonNull(group, "group");
             if (routingEpoch < 1) {
                 throw new IllegalArgumentException(
-                        "routing epoch: found " + routingEpoch + "; allowed 1 or more");
+                        "invalid routing epoch " + routingEpoch + ": expected 1 or more");
             }
             Objects.requireNonNull(access, "access");
             Objects.requireNonNull(leaseTtl, "leaseTtl");
@@ -191,9 +191,9 @@ public record Manifest(
         public Service {
             if (watchIdleTimeout.isNegative() || watchIdleTimeout.isZero()) {
                 throw new IllegalArgumentException(
-                        "watch idle timeout: found "
+                        "invalid watch idle timeout "
                                 + watchIdleTimeout
-                                + "; allowed more than zero");
+                                + ": expected more than zero");
             }
             Objects.requireNonNull(compaction, "compaction");
         }
@@ -268,7 +268,7 @@ public record Manifest(
             voters = List.copyOf(voters);
             listeners = List.copyOf(listeners);
             if (voters.isEmpty()) {
-                throw new IllegalArgumentException("voters: found none; allowed 1 or more");
+                throw new IllegalArgumentException("a group needs at least one voter");
             }
         }
 

@@ -18,7 +18,7 @@ public sealed interface CompactionPolicy {
         public Periodic {
             if (retention.toSeconds() < 1 || retention.compareTo(RETENTION_MAX) > 0) {
                 throw new IllegalArgumentException(
-                        "retention: found " + retention + "; allowed PT1S to " + RETENTION_MAX);
+                        "invalid retention " + retention + ": expected PT1S to " + RETENTION_MAX);
             }
         }
     }
@@ -28,7 +28,7 @@ public sealed interface CompactionPolicy {
         public Revisions {
             if (retention < 1) {
                 throw new IllegalArgumentException(
-                        "retention: found " + retention + "; allowed 1 or more revisions");
+                        "invalid retention " + retention + ": expected 1 or more revisions");
             }
         }
     }

@@ -15,15 +15,15 @@ public record LeaseTtlPolicy(Duration minimum, Duration defaultTtl, Duration max
     public LeaseTtlPolicy {
         if (minimum.isNegative() || minimum.isZero()) {
             throw new IllegalArgumentException(
-                    "minimum TTL: found " + minimum + "; allowed more than zero");
+                    "invalid minimum TTL " + minimum + ": expected more than zero");
         }
         if (defaultTtl.compareTo(minimum) < 0) {
             throw new IllegalArgumentException(
-                    "default TTL: found " + defaultTtl + "; allowed " + minimum + " or more");
+                    "invalid default TTL " + defaultTtl + ": expected " + minimum + " or more");
         }
         if (maximum.compareTo(defaultTtl) < 0) {
             throw new IllegalArgumentException(
-                    "maximum TTL: found " + maximum + "; allowed " + defaultTtl + " or more");
+                    "invalid maximum TTL " + maximum + ": expected " + defaultTtl + " or more");
         }
     }
 

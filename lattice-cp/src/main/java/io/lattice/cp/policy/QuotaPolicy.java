@@ -25,13 +25,13 @@ public record QuotaPolicy(
     public QuotaPolicy {
         if (requestsPerSecond < 0 || bytesPerSecond < 0 || storedBytes < 0) {
             throw new IllegalArgumentException(
-                    "quota: found "
+                    "invalid quota of "
                             + requestsPerSecond
                             + " requests/s, "
                             + bytesPerSecond
                             + " bytes/s, "
                             + storedBytes
-                            + " bytes; allowed 0 or more");
+                            + " bytes: expected 0 or more for each");
         }
     }
 }

@@ -9,7 +9,7 @@ public record RoutingEpoch(long value) {
     public RoutingEpoch {
         if (value < 1) {
             throw new IllegalArgumentException(
-                    "routing epoch: found " + value + "; allowed 1 or more");
+                    "invalid routing epoch " + value + ": expected 1 or more");
         }
     }
 }

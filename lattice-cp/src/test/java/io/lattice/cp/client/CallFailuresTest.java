@@ -23,7 +23,7 @@ class CallFailuresTest {
                         describe(
                                 "Connection closed while performing TLS negotiation",
                                 new ClosedChannelException()))
-                .endsWith("write http://");
+                .endsWith("use an http:// URL");
         assertThat(
                         describe(
                                 "io exception",

@@ -71,6 +71,6 @@ class CatalogDocumentsTest {
     void aDocumentThatCannotBeReadIsRefused() {
         assertThatThrownBy(() -> CatalogDocuments.empty("g1").replacedBy(tenants(Map.of("a", 0))))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("routingEpoch: found 0");
+                .hasMessageContaining("routingEpoch: invalid value 0");
     }
 }

@@ -30,10 +30,8 @@ class ManifestChangesTest {
         assertThat(ManifestSteps.problems(before, after))
                 .extracting(Problem::toString)
                 .containsExactly(
-                        "/clustor/v1/tenants/acme: routingEpoch: found 2; allowed 3 or more: that"
-                                + " is in force, and an epoch never goes back",
-                        "/clustor/v1/tenants/acme: group: found \"g2\"; allowed \"g1\": that is in"
-                                + " force, and only `lattice tenant move` takes a tenant's data along");
+                        "/clustor/v1/tenants/acme: routingEpoch: cannot lower the routing epoch from 3 to 2. Keep the current value, or raise it.",
+                        "/clustor/v1/tenants/acme: group: cannot change the group from \"g1\" to \"g2\", because the tenant's data would stay behind. Use `lattice tenant move`.");
         assertThat(ManifestSteps.problems(before, before)).isEmpty();
     }
 
@@ -58,8 +56,7 @@ class ManifestChangesTest {
         assertThat(ManifestSteps.problems(before, others))
                 .extracting(Problem::toString)
                 .containsExactly(
-                        "/clustor/v1/groups/g1: replicas: found the voters [n4]; allowed at least one"
-                                + " of the voters that are in force: [n1, n2]");
+                        "/clustor/v1/groups/g1: replicas: cannot replace all voters at once, from [n1, n2] to [n4]. Keep at least one of the current voters in each change.");
         assertThat(ManifestSteps.problems(before, good("groups/g1", oneMore))).isEmpty();
         assertThat(ManifestSteps.problems(good("groups/g1", oneMore), others)).isEmpty();
     }
@@ -88,8 +85,7 @@ class ManifestChangesTest {
                                         "{\"replicas\": [%s, %s]}".formatted(voter, listener))))
                 .extracting(Problem::toString)
                 .containsExactly(
-                        "/clustor/v1/groups/g1: replicas: found the voters [n3]; allowed at least one"
-                                + " of the voters that are in force: [n1, n2]");
+                        "/clustor/v1/groups/g1: replicas: cannot replace all voters at once, from [n1, n2] to [n3]. Keep at least one of the current voters in each change.");
     }
 
     @Test
@@ -122,14 +118,14 @@ class ManifestChangesTest {
 
         assertThat(Documents.problems(files.alone()))
                 .contains(
-                        "a.json: groups.g1.replica: found a field that does not exist; allowed"
+                        "a.json: groups.g1.replica: unknown field: expected one of"
                                 + " replicas, durability, id",
-                        "a.json: tenant: found a member that does not exist; allowed groups,"
+                        "a.json: tenant: unknown field: expected one of groups,"
                                 + " tenants, nodes, access",
-                        "a.json: tenants: found 1; allowed an object",
-                        "b.json: groups.g1: found the document twice; allowed each document once",
-                        "b.json: groups.g1: found the member twice; allowed each member once")
-                .anyMatch(problem -> problem.startsWith("c.json: found "));
+                        "a.json: tenants: invalid value 1: expected an object",
+                        "b.json: groups.g1: this document is defined twice",
+                        "b.json: groups.g1: this name appears twice in the same object")
+                .anyMatch(problem -> problem.startsWith("c.json: invalid JSON: "));
     }
 
     @Test

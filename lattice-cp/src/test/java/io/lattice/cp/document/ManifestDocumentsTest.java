@@ -216,54 +216,50 @@ class ManifestDocumentsTest {
 
         String groups = "/clustor/v1/groups/";
         String acme = "/clustor/v1/tenants/acme: ";
-        String name = "1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit";
+        String name = "1 to 63 letters, digits, '.', '_' or '-', starting with a letter or digit";
         assertThat(problems)
                 .containsExactlyInAnyOrder(
                         groups
-                                + "g1: replicas[1].role: found \"LEADER\"; allowed VOTER or"
+                                + "g1: replicas[1].role: invalid value \"LEADER\": expected VOTER or"
                                 + " LISTENER",
-                        groups + "g1: replicas[n 1].nodeId: found \"n 1\"; allowed " + name,
+                        groups + "g1: replicas[n 1].nodeId: invalid value \"n 1\": expected " + name,
                         groups
-                                + "g1: replicas[n 1].raftAddress: found \"h1\"; allowed host:port"
-                                + " that the other nodes can dial, the port 1 to 65535",
+                                + "g1: replicas[n 1].raftAddress: invalid value \"h1\": expected a host:port that the other nodes can connect to, with a port from 1 to 65535",
                         groups
-                                + "g1: replicas[n 1].clientUrls: found \"h1:2379\"; allowed"
+                                + "g1: replicas[n 1].clientUrls: invalid value \"h1:2379\": expected"
                                 + " http://host:port or https://host:port",
                         groups
-                                + "g1: replicas[n2].raftAddress: found \"0.0.0.0:2380\"; allowed"
-                                + " host:port that the other nodes can dial, the port 1 to 65535",
-                        groups + "g2: replicas: found listeners only; allowed at least one voter",
+                                + "g1: replicas[n2].raftAddress: invalid value \"0.0.0.0:2380\": expected"
+                                + " a host:port that the other nodes can connect to, with a port from 1 to 65535",
+                        groups + "g2: replicas: the group has only learners (role LISTENER), but needs at least one voter",
                         acme
-                                + "qps: found a field that does not exist; allowed routingEpoch,"
+                                + "qps: unknown field: expected one of routingEpoch,"
                                 + " group, active, identities, quotas, leaseTtl,"
                                 + " watchIdleTimeoutMs, autoCompaction, since, moveTo, moveEpoch, moveFailure, movedSecond, erasing, id",
-                        acme + "active: found \"yes\"; allowed true or false",
+                        acme + "active: invalid value \"yes\": expected true or false",
                         acme
-                                + "quotas.storedBytes: found 1.5; allowed a whole number of at most"
+                                + "quotas.storedBytes: invalid value 1.5: expected a whole number of at most"
                                 + " 63 bits",
                         acme
-                                + "autoCompaction.retentionSeconds: found -1; allowed 0 to"
+                                + "autoCompaction.retentionSeconds: invalid value -1: expected 0 to"
                                 + " 31536000",
                         acme
-                                + "autoCompaction: found retentionSeconds and retentionRevisions;"
-                                + " allowed one of the two",
-                        acme + "identities.certificates[0]: found null; allowed text",
-                        acme + "routingEpoch: found 0; allowed 1 or more",
-                        acme + "group: found \"g9\"; allowed one of g1, g2",
-                        acme + "watchIdleTimeoutMs: found 1; allowed 1000 to 86400000",
+                                + "autoCompaction: retentionSeconds and retentionRevisions cannot be used together",
+                        acme + "identities.certificates[0]: invalid value null: expected a string",
+                        acme + "routingEpoch: invalid value 0: expected 1 or more",
+                        acme + "group: unknown group \"g9\": expected one of g1, g2",
+                        acme + "watchIdleTimeoutMs: invalid value 1: expected 1000 to 86400000",
                         acme
-                                + "identities.serverNames: found \"Acme.Test\"; allowed a host name"
+                                + "identities.serverNames: invalid value \"Acme.Test\": expected a host name"
                                 + " in lower case",
-                        acme + "quotas.requestsPerSecond: found -1; allowed 0 to 1099511627776",
+                        acme + "quotas.requestsPerSecond: invalid value -1: expected 0 to 1099511627776",
                         acme
-                                + "leaseTtl.defaultSeconds: found 30; allowed 60 or more, as"
-                                + " leaseTtl.minSeconds says",
+                                + "leaseTtl.defaultSeconds: invalid value 30: expected at least leaseTtl.minSeconds, which is 60",
                         acme
-                                + "leaseTtl.maxSeconds: found 10; allowed 60 or more, as"
-                                + " leaseTtl.minSeconds says",
-                        "/clustor/v1/tenants/a b: found the name \"a b\"; allowed " + name,
-                        "/clustor/v1/tenant/acme: found a key of an unknown kind; allowed"
-                                + " /clustor/v1/tenants/<tenant>, /clustor/v1/groups/<group>, /clustor/v1/nodes/<node> and /clustor/v1/access");
+                                + "leaseTtl.maxSeconds: invalid value 10: expected at least leaseTtl.minSeconds, which is 60",
+                        "/clustor/v1/tenants/a b: invalid name \"a b\": expected " + name,
+                        "/clustor/v1/tenant/acme: unknown kind of key: expected"
+                                + " /clustor/v1/tenants/<tenant>, /clustor/v1/groups/<group>, /clustor/v1/nodes/<node> or /clustor/v1/access");
     }
 
     @Test
@@ -285,9 +281,7 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/tenants/b: identities.serverNames: found \"shared.test\","
-                                + " which stands for tenant a; allowed each of them once, for one"
-                                + " tenant");
+                        "/clustor/v1/tenants/b: identities.serverNames: \"shared.test\" already belongs to tenant a, and cannot be shared");
     }
 
     @Test
@@ -307,9 +301,9 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/tenants/a: moveTo: found the tenant's own group; allowed another group",
-                        "/clustor/v1/tenants/b: since: found 4; allowed 0 to 3",
-                        "/clustor/v1/tenants/b: moveTo: found \"g9\"; allowed one of g1");
+                        "/clustor/v1/tenants/a: moveTo: the tenant cannot move to the group that it is already in",
+                        "/clustor/v1/tenants/b: since: invalid value 4: expected 0 to 3",
+                        "/clustor/v1/tenants/b: moveTo: unknown group \"g9\": expected one of g1");
     }
 
     @Test
@@ -317,7 +311,7 @@ class ManifestDocumentsTest {
         assertThat(problems("groups/g1", G1, "nodes/n4", "{\"raftAddress\": \"h1:2380\"}"))
                 .singleElement()
                 .asString()
-                .contains("found \"h1:2380\", which is the address of n4");
+                .contains("\"h1:2380\" is already the address of node n4");
     }
 
     @Test
@@ -339,14 +333,10 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/groups/g1: replicas[n1]: found the node id twice; allowed each"
-                                + " node id once in a group",
-                        "/clustor/v1/groups/g1: replicas[n2].raftAddress: found \"h1:2380\", which"
-                                + " is the address of n1; allowed an address of its own",
-                        "/clustor/v1/groups/g2: replicas[n1].raftAddress: found \"h9:2380\";"
-                                + " allowed \"h1:2380\", the node's in another place",
-                        "/clustor/v1/groups/g2: replicas[n1].clientUrls: found [http://h9:1];"
-                                + " allowed [], the node's in another place");
+                        "/clustor/v1/groups/g1: replicas[n1]: this node is listed twice in the group",
+                        "/clustor/v1/groups/g1: replicas[n2].raftAddress: \"h1:2380\" is already the address of node n1. Give each node its own address.",
+                        "/clustor/v1/groups/g2: replicas[n1].raftAddress: this node has the address \"h9:2380\" here, but \"h1:2380\" elsewhere in the manifest. Use the same address everywhere.",
+                        "/clustor/v1/groups/g2: replicas[n1].clientUrls: this node has the client URLs [http://h9:1] here, but [] elsewhere in the manifest. Use the same URLs everywhere.");
     }
 
     @Test
@@ -367,12 +357,8 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/groups/g1: replicas[n3].raftAddress: found \"[0::0]:2380\";"
-                                + " allowed host:port that the other nodes can dial, the port 1 to"
-                                + " 65535",
-                        "/clustor/v1/groups/g1: replicas[n2].raftAddress: found"
-                                + " \"[0:0:0:0:0:0:0:1]:2380\", which is the address of n1; allowed"
-                                + " an address of its own");
+                        "/clustor/v1/groups/g1: replicas[n3].raftAddress: invalid value \"[0::0]:2380\": expected a host:port that the other nodes can connect to, with a port from 1 to 65535",
+                        "/clustor/v1/groups/g1: replicas[n2].raftAddress: \"[0:0:0:0:0:0:0:1]:2380\" is already the address of node n1. Give each node its own address.");
     }
 
     @Test
@@ -388,18 +374,16 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/groups/g1: replicas[n2].raftAddress: found \"[fe80:1]:2380\";"
-                                + " allowed host:port that the other nodes can dial, the port 1 to"
-                                + " 65535");
+                        "/clustor/v1/groups/g1: replicas[n2].raftAddress: invalid value \"[fe80:1]:2380\": expected a host:port that the other nodes can connect to, with a port from 1 to 65535");
     }
 
     @Test
     void refusesAGroupWithoutReplicasAndNoGroupAtAll() {
         assertThat(problems("groups/g1", "{}"))
                 .containsExactly(
-                        "/clustor/v1/groups/g1: replicas: found none; allowed at least one voter");
+                        "/clustor/v1/groups/g1: replicas: the group has no replicas, but needs at least one voter");
         assertThat(problems())
-                .containsExactly("/clustor/v1/groups/: found no group; allowed at least one");
+                .containsExactly("/clustor/v1/groups/: the manifest has no group, but needs at least one");
     }
 
     @Test
@@ -418,7 +402,7 @@ class ManifestDocumentsTest {
                 .hasSize(1)
                 .first()
                 .asString()
-                .contains("by chance this one makes the same keyspace as");
+                .contains("happens to hash to the same internal ID as tenant");
     }
 
     private static String[] twins() {
@@ -469,8 +453,7 @@ class ManifestDocumentsTest {
 
         assertThat(Documents.problems(ManifestDocuments.parse(values)).getFirst())
                 .isEqualTo(
-                        "/clustor/v1/tenants/a: found text that isn't UTF-8; allowed JSON in"
-                                + " UTF-8");
+                        "/clustor/v1/tenants/a: the document is not valid UTF-8");
     }
 
     /// Whatever comes, it is read or refused with problems, and nothing is thrown.

@@ -88,7 +88,7 @@ class ManifestTest {
 
         assertThatThrownBy(() -> new Manifest(tenants, Map.of("g1", GROUP)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("tenant a: found group g2; allowed [g1]");
+                .hasMessage("tenant a is in the unknown group g2: expected one of [g1]");
     }
 
     @Test
@@ -97,7 +97,7 @@ class ManifestTest {
 
         assertThatThrownBy(() -> new Manifest(tenants, Map.of("g1", GROUP)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("keyspace of two tenants");
+                .hasMessageContaining("two tenants have the same keyspace");
     }
 
     @Test
