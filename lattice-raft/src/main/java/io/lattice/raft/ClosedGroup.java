@@ -49,7 +49,7 @@ interface ClosedGroup extends PeerServer.Handler {
         callback.accept(
                 JoinReply.newBuilder()
                         .setAccepted(false)
-                        .setReason("the group isn't open on this node")
+                        .setReason("the group is not open on this node")
                         .build());
     }
 

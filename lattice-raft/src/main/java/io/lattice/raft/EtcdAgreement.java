@@ -124,7 +124,7 @@ public final class EtcdAgreement implements AutoCloseable {
                                 var _ = enter(formed);
                                 if (formed.stream().anyMatch(this::hasOtherData)) {
                                     LOG.warn(
-                                            "this member's keys, leases or permissions differ from those of the majority, which count from now on");
+                                            "this member's keys, leases or permissions differ from those of the majority. The cluster continues with the majority's data.");
                                 }
                                 return Optional.of(new Settlement(null));
                             }
@@ -237,7 +237,7 @@ public final class EtcdAgreement implements AutoCloseable {
                                 : began.filter(end -> end.index() < own.getCommitted()).isEmpty());
         if (!continues) {
             throw new IOException(
-                    "the other members already serve a cluster that does not continue this member's data. To use this data, stop them and give them the same data. To join them without it, move member/ aside and start with --initial-cluster-state=existing");
+                    "the other members already serve a cluster that does not continue this member's data. To use this data, stop them and give them the same data. To join them without it, move member/ aside and start with --initial-cluster-state=existing.");
         }
         return isRestored ? new Decision.Convert(etcd.end()) : new Decision.Join();
     }
@@ -247,7 +247,7 @@ public final class EtcdAgreement implements AutoCloseable {
         others.forEach(
                 (id, address) -> states.add(address.nodeId() + " " + describe(seen.get(id))));
         LOG.info(
-                "waiting for the other members before taking over etcd's data, which is unchanged so far: this member's log ends at entry {}; {}. Stop etcd on all members and start this program on them. If a member is lost or differs, see docs/move-from-etcd.md",
+                "waiting for the other members before migrating etcd's data in place, which is unchanged so far: this member's log ends at entry {}; {}. Stop etcd on all members and start this program on them. If a member is lost or differs, see docs/move-from-etcd.md.",
                 etcd.end().index(),
                 String.join("; ", states));
     }
@@ -273,7 +273,7 @@ public final class EtcdAgreement implements AutoCloseable {
     public void close() throws IOException {
         try {
             if (!port.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("the Raft port does not close");
+                throw new IOException("cannot close the Raft port");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

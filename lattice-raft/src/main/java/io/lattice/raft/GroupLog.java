@@ -141,7 +141,7 @@ final class GroupLog {
             try {
                 syncs.closed();
             } catch (IOException e) {
-                fatal.accept("the log's mark can't be removed", e);
+                fatal.accept("cannot remove the file that marks the Raft log as not yet synced", e);
             }
         }
     }

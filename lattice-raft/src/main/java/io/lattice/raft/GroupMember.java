@@ -116,7 +116,7 @@ public final class GroupMember {
         TickerPauses pauses =
                 new TickerPauses(
                         host.ticker(),
-                        callback -> guarded("what is due after a pause failed", callback),
+                        callback -> guarded("a delayed Raft task failed", callback),
                         () -> stopping);
         this.calls = host.ratis().calls(groupId);
         this.appenders =
@@ -393,7 +393,7 @@ public final class GroupMember {
             requireNotStopping();
             stateMachine.expectNoClose();
             view.open(started);
-            handle.proposer().start(e -> host.fatal().accept("the proposer's thread died", e));
+            handle.proposer().start(e -> host.fatal().accept("the thread that proposes writes has failed", e));
         }
     }
 

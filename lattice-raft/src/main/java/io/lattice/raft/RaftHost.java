@@ -290,7 +290,7 @@ public final class RaftHost implements AutoCloseable {
         private GroupMember member(RaftGroupId group) {
             GroupMember member = groups.get(group);
             if (member == null) {
-                throw new IllegalStateException("this node isn't in the group " + group);
+                throw new IllegalStateException("this node is not a member of group " + group);
             }
             return member;
         }
@@ -474,7 +474,7 @@ public final class RaftHost implements AutoCloseable {
             spread.tick(now, led());
         } catch (RuntimeException e) {
             // A group may close meanwhile; balance can wait.
-            LOG.warn("leaders could not be spread", e);
+            LOG.warn("could not balance the groups' leaders across the nodes", e);
         }
     }
 

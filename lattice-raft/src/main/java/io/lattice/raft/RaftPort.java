@@ -94,7 +94,7 @@ final class RaftPort {
             socket.bind(address);
         } catch (IOException e) {
             throw new IOException(
-                    "the Raft port %s can't be bound: %s"
+                    "cannot listen on the Raft port %s: %s"
                             .formatted(
                                     HostAndPort.fromParts(
                                             address.getHostString(), address.getPort()),

@@ -393,7 +393,7 @@ class GroupMemberTest {
             await().atMost(LIMIT)
                     .until(() ->
                             node.fatal().stream()
-                                    .anyMatch(f -> f.startsWith("Ratis closed the state machine")));
+                                    .anyMatch(f -> f.startsWith("the Raft library (Ratis) shut down the group unexpectedly")));
         }
     }
 

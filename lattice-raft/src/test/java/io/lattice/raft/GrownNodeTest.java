@@ -68,8 +68,8 @@ class GrownNodeTest {
         assertThat(again)
                 .failsWithin(LIMIT)
                 .withThrowableThat()
-                .withMessageContaining("was founded again while this node was away")
-                .withMessageContaining("it has another cluster id");
+                .withMessageContaining("was bootstrapped again while this node was away")
+                .withMessageContaining("their group has another cluster ID");
     }
 
     @Test

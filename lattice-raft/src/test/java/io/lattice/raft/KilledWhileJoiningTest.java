@@ -143,12 +143,12 @@ class KilledWhileJoiningTest {
                             1_000);
 
             await().atMost(LIMIT)
-                    .until(() -> lines.countWith("can't be taken in: " + real + " is at ") > 0);
+                    .until(() -> lines.countWith("cannot join the group: " + real + " answers at ") > 0);
             await().atMost(LIMIT)
                     .until(() ->
                             lines.count(line ->
                                     line.startsWith("not in group test yet: ")
-                                            && line.contains(real + " is at "))
+                                            && line.contains(real + " answers at "))
                                     > 0);
             nodes.stop(nodes.get("n3"));
             await().atMost(LIMIT)

@@ -133,7 +133,7 @@ class ListenerTest {
             String address = "127.0.0.1:" + addresses.getLast().port();
             assertThat(
                             lines.count(line ->
-                                    line.startsWith("the members were not changed")
+                                    line.startsWith("could not change the group's members")
                                             && line.contains(address)))
                     .isZero();
         }

@@ -153,7 +153,7 @@ class RatisPatchesTest {
 
             TestNode.Beginning returning = nodes.begin("n2");
             await().atMost(TestNodes.LIMIT)
-                    .until(() -> lines.countWith("can't be read from the log") > 0);
+                    .until(() -> lines.countWith("from the Raft log to send it to") > 0);
             Files.move(hidden, file);
 
             assertThat(nodes.started(returning).get("last")).isEqualTo("2");

@@ -61,7 +61,7 @@ public final class ConnectionCount {
             open.decrementAndGet();
             refused(
                     channel,
-                    () -> "%d connections are open, as many as %s allows".formatted(max, bound));
+                    () -> "%d connections are open, which is the most that %s allows".formatted(max, bound));
             return false;
         }
         channel.closeFuture().addListener(closed -> open.decrementAndGet());
@@ -115,7 +115,7 @@ public final class ConnectionCount {
             refused(
                     channel,
                     () ->
-                            "%d connections are open for %s, the allowed share of the %d that %s allows"
+                            "%d connections are open for %s, which is its full share of the %d that %s allows"
                                     .formatted(held, owner, max, bound));
         }
         return allowed;
@@ -131,7 +131,7 @@ public final class ConnectionCount {
         long before = reportedNanos.get();
         if (now - before >= REPORT_NANOS && reportedNanos.compareAndSet(before, now)) {
             LOG.warn(
-                    "{}: {}: {} more were closed at once, the last from {}",
+                    "{}: {}. Refused {} new connections, the last from {}. Close unused connections, or raise that limit.",
                     port,
                     reason.get(),
                     refused.getAndSet(0),

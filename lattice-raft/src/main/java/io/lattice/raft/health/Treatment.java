@@ -98,7 +98,7 @@ final class Treatment {
             var _ =
                     handOver(
                             group,
-                            "raft.avoid_leadership is set, or a store was repaired within a day");
+                            "raft.avoid_leadership is set, or this node repaired a store in the last 24 hours");
         }
     }
 

@@ -238,7 +238,7 @@ public final class Leadership implements AutoCloseable {
                     .whenComplete((reply, e) -> {
                         if (e != null || !reply.isSuccess()) {
                             // A leader whose disk hangs does not learn of its success.
-                            LOG.warn("the transfer of leadership was not confirmed: {}", reply, e);
+                            LOG.warn("the leadership transfer may have failed: {}", reply, e);
                         }
                     })
                     .thenApply(RaftClientReply::isSuccess);

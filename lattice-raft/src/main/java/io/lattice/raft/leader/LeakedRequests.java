@@ -50,7 +50,7 @@ public final class LeakedRequests {
         AtomicInteger found = find();
         if (found != null && found.equals(leaked)) {
             LOG.warn(
-                    "{} hears no leader, and has waited in vain for the end of {} requests: it may stand for election",
+                    "{} has lost contact with the leader, and {} of the leader's requests never finished. It stops waiting for them, so that it can start an election.",
                     view.memberId(),
                     found.getAndSet(0));
         }

@@ -66,7 +66,7 @@ public record LocalNode(
         try {
             return termFile.isStored(term);
         } catch (IOException e) {
-            throw new UncheckedIOException("term and vote can't be read", e);
+            throw new UncheckedIOException("cannot read the Raft term and vote", e);
         }
     }
 

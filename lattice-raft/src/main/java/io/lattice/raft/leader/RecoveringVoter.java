@@ -191,7 +191,7 @@ public final class RecoveringVoter {
         if (nowNanos - reportedNanos >= REPORT_NANOS) {
             reportedNanos = nowNanos;
             LOG.warn(
-                    "this machine lost power, and this node may have forgotten writes: without a leader it waits for all voters; silent: {}",
+                    "this machine lost power, so this node may have lost recent writes. There is no leader, and it will not vote until all other voters respond. Start the voters that have not responded: {}.",
                     round.silent);
         }
     }

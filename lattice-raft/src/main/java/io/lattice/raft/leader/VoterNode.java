@@ -33,7 +33,7 @@ public record VoterNode(
     public RecoveringVoter recovery() {
         if (mark.isLacking()) {
             LOG.warn(
-                    "this machine lost power, and this node may have forgotten writes that it has confirmed: it votes again when it has what the others have");
+                    "this machine lost power, so this node may have lost writes that it had acknowledged. It will vote again once it has caught up with the other members.");
         }
         return new RecoveringVoter(this, mark.isLacking(), System.nanoTime());
     }
@@ -94,9 +94,9 @@ public record VoterNode(
                 .start(() -> {
                     try {
                         mark.recovered();
-                        LOG.info("this node has what the others have, and votes again");
+                        LOG.info("this node has caught up with the other members, and votes again");
                     } catch (IOException e) {
-                        fatal.accept("the log's mark can't be written", e);
+                        fatal.accept("cannot update the file that marks the Raft log as not yet synced", e);
                     }
                 });
     }

@@ -141,13 +141,12 @@ public final class Watchdog {
     private boolean endsProcess(long syncingNanos, long applyingNanos) {
         long hung = DISK_HUNG.toNanos();
         if (syncingNanos >= hung) {
-            node.fatal("the Raft log's disk doesn't sync", since("no sync", syncingNanos));
+            node.fatal("the Raft log's disk hangs", since("an fsync has been running", syncingNanos));
         } else if (applyingNanos >= hung) {
-            node.fatal("committed entries aren't applied any more", since("none", applyingNanos));
+            node.fatal("applying committed entries to the store is stuck", since("no progress", applyingNanos));
         } else if (termUnstoredNanos >= hung) {
             node.fatal(
-                    "the Raft log's disk doesn't take a new term",
-                    since("not stored", termUnstoredNanos));
+                    "cannot write a new term to the Raft log's disk", since("the term has remained unsaved", termUnstoredNanos));
         } else {
             return false;
         }
@@ -182,8 +181,8 @@ public final class Watchdog {
             cutOffPausedNanos = 0;
             reason =
                     cutOff != null
-                            ? cutOff + " can be reached, but nothing is sent to it any more"
-                            : stuck + " answers, but stores nothing any more";
+                            ? cutOff + " is reachable, but replication to it has stopped"
+                            : stuck + " responds, but has stopped storing log entries";
         }
         if (reason != null) {
             pausedNanos = 0;
@@ -201,17 +200,17 @@ public final class Watchdog {
             return "the log has not been synced for " + millis(syncingNanos);
         }
         if (others && applyingNanos >= DISK_SLOW.toNanos()) {
-            return "nothing was applied for " + millis(applyingNanos);
+            return "no committed entry was applied for " + millis(applyingNanos);
         }
         // Large entries that are still on their way also use up Ratis' capacity.
         long transferNanos =
                 vitals.followers().stream().mapToLong(Follower::transferNanos).max().orElse(0);
         if (vitals.refusedNanos() >= REFUSED.toNanos() + transferNanos) {
-            return "Ratis has refused every entry for " + millis(vitals.refusedNanos());
+            return "the Raft library (Ratis) has refused every new entry for " + millis(vitals.refusedNanos());
         }
         if (TimeUnit.NANOSECONDS.toMillis(leadingNanos) >= silenceMsMax
                 && !vitals.voters().isMajority(heard(vitals))) {
-            return "a majority of the voters is silent";
+            return "this node has lost contact with a majority of the voters";
         }
         return null;
     }

@@ -136,7 +136,7 @@ public final class DelayedSync {
     /// Handles a failed fsync by marking the log as possibly incomplete and ending the process.
     void failed(IOException cause) {
         mark.spoil();
-        fatal.accept("the Raft log can't be synced", cause);
+        fatal.accept("cannot sync the Raft log to disk", cause);
     }
 
     /// Returns whether no entry waits for a delayed fsync.

@@ -80,7 +80,7 @@ public final class LogRepair {
         }
         if (Math.max(extent.last(), covered) < known) {
             throw damaged(
-                    "the log in %s ends at entry %d, but had entry %d"
+                    "the log in %s ends at entry %d, although it once reached entry %d"
                             .formatted(current, extent.last(), known));
         }
         if (!segments.isEmpty() && segments.getLast().open() && extent.last() > known) {
@@ -151,7 +151,7 @@ public final class LogRepair {
             if (count > 0 && newest) {
                 mended.add(new Segment(segment.path(), segment.first(), last, true));
             } else if (count > 0) {
-                LOG.warn("{}: closing it again at entry {}", segment.path(), last);
+                LOG.warn("the log segment {} was left open by a crash, and is now closed at entry {}. No action is needed.", segment.path(), last);
                 mended.add(segment.closedAt(last));
             } else if (!newest) {
                 Files.delete(segment.path());
@@ -197,7 +197,7 @@ public final class LogRepair {
             }
         }
         if (scan.torn()) {
-            LOG.warn("{}: cutting off an incomplete write at byte {}", segment, scan.end());
+            LOG.warn("{}: cutting off an incomplete write at byte {}, which a crash left behind. No action is needed.", segment, scan.end());
             try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {
                 channel.truncate(scan.end());
                 channel.force(true);
@@ -208,6 +208,6 @@ public final class LogRepair {
 
     static DirectoryException damaged(String what) {
         return new DirectoryException(
-                what + "; acknowledged writes may be in what is lost. " + DamagedFile.PROCEDURE);
+                what + ". This node may have lost acknowledged writes. " + DamagedFile.PROCEDURE);
     }
 }

@@ -65,7 +65,7 @@ public final class OpenedLog {
 
     private IOException misread(String what, @Nullable IOException cause) {
         return new IOException(
-                "Ratis could not read %s of the Raft log in %s. It does not pass on the reason, which is usually an Input/output error. Check the disk, and start the node again"
+                "the Raft library (Ratis) could not read %s of the Raft log in %s. It does not report the reason, which is usually an Input/output error. Check the disk, and start the node again"
                         .formatted(what, folder),
                 cause);
     }

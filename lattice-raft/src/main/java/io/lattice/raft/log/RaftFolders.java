@@ -87,7 +87,7 @@ public final class RaftFolders {
             Files.setPosixFilePermissions(group, PosixFilePermissions.fromString("rwx------"));
         } catch (IOException e) {
             // Some file systems have fixed permissions.
-            LOG.warn("other users may be able to read the Raft log: {}", e.toString());
+            LOG.warn("cannot restrict the permissions of the Raft log's directory, so other users may be able to read it: {}", e.toString());
         }
     }
 

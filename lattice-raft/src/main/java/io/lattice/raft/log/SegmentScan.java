@@ -48,7 +48,7 @@ record SegmentScan(long records, int end, boolean torn) {
                     throw damaged(
                             segment,
                             position,
-                            "the record doesn't match its checksum, and it isn't one that a crash left incomplete");
+                            "the record does not match its checksum, and a crash during a write does not explain that");
                 }
                 return new SegmentScan(records, position, true);
             }
@@ -61,7 +61,7 @@ record SegmentScan(long records, int end, boolean torn) {
         if (first + records <= known
                 || !isSectorMissing(bytes, position, position + 1)
                 || isLengthFlipped(bytes, position)) {
-            throw damaged(segment, position, "a record's place is empty, but something follows");
+            throw damaged(segment, position, "a record is blank, but more data follows it");
         }
         return new SegmentScan(records, position, true);
     }

@@ -121,7 +121,7 @@ final class Admissions {
         String raftId = request.getRaftId();
         RaftConfiguration configuration = changes.changeable().orElse(null);
         if (configuration == null) {
-            return refused("another change of the members is in progress");
+            return refused("another membership change is in progress");
         }
         // A node of version 0.2.0 cannot be promoted, and may not vote until it has caught up.
         boolean listener = request.getListener() || probe.getMembershipVersion() > 0;
@@ -129,7 +129,7 @@ final class Admissions {
         RaftPeer newcomer = ConfiguredPeers.peer(raftId, address);
         if (!listener && !hasMajorityThatKeepsUp(current.with(newcomer, false))) {
             return refused(
-                    "%s runs a version of Lattice that cannot join group %s safely, because the majority would depend on it at once: upgrade that node"
+                    "%s runs a version of Lattice that cannot join group %s safely, because the quorum would depend on it before it has caught up: upgrade that node"
                             .formatted(RaftId.parse(raftId).node(), group));
         }
         if (adding.add(raftId)) {
@@ -137,7 +137,7 @@ final class Admissions {
                     "{} asks to join group {}{}",
                     raftId,
                     group,
-                    request.getListener() ? " as a listener" : "");
+                    request.getListener() ? " as a learner" : "");
             prepare(raftId);
             MemberSet changed = current.stepTowards(newcomer, listener);
             var _ = changes.change(current, changed).thenRun(() -> adding.remove(raftId));
@@ -158,7 +158,7 @@ final class Admissions {
         try {
             preparation.run();
         } catch (IOException | RuntimeException e) {
-            LOG.warn("{} is added without a new checkpoint", raftId, e);
+            LOG.warn("could not make a new checkpoint for the joining member {}, which is added anyway", raftId, e);
         }
     }
 }

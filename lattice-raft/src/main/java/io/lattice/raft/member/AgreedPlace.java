@@ -38,7 +38,7 @@ public record AgreedPlace(JoinRequest request, GroupSettings group, String refus
             return new AgreedPlace(
                     request,
                     group,
-                    "no member was added for node %s at %s: found the members %s; add one with this peer URL"
+                    "no member was added for node %s at %s (the members are %s): run `etcdctl member add` with this node's peer URL"
                             .formatted(nodeId, address, describe(agreed)));
         }
         ClusterMember member = place.get();
@@ -47,7 +47,7 @@ public record AgreedPlace(JoinRequest request, GroupSettings group, String refus
             return new AgreedPlace(
                     request,
                     group,
-                    "the node id %s is that of the member at %s: found it at %s too; give this node another cluster.node_id, or remove that member"
+                    "the node ID %s already belongs to the member at %s: give the node at %s another cluster.node_id, or remove that member"
                             .formatted(nodeId, known, address));
         }
         return new AgreedPlace(

@@ -56,7 +56,7 @@ final class DirectoryLocks implements AutoCloseable {
         if (lock == null) {
             throw new DirectoryException(
                     directory
-                            + " is in use by another process. Stop the node that uses it, or name another directory");
+                            + " is in use by another process. Stop the node that uses it, or use another directory.");
         }
     }
 

@@ -169,7 +169,7 @@ public final class Formation {
                     isReported(origin.conflict(formed, wanted.name(), settings.dataDirectory()));
             if (isWanted && !formed.isEmpty() && !elsewhere && !isOther) {
                 LOG.info(
-                        "group {} exists on {} and {} is no founder of it: joining",
+                        "group {} already exists on {}, and {} is not one of its initial members: joining",
                         wanted.name(),
                         formed.keySet(),
                         raftId);
@@ -193,15 +193,15 @@ public final class Formation {
             }
             if (!isWanted) {
                 report(
-                        "group %s isn't to be on this node any more: waiting until it is"
+                        "group %s is no longer assigned to this node: waiting until it is assigned again"
                                 .formatted(wanted.name()));
             } else if (!inDoubt.isEmpty()) {
                 report(
-                        "group %s was to have %s when this node began to wait for its members, and may have data there: waiting to hear that it hasn't; restart this node to found the group without"
+                        "waiting to bootstrap group %s: %s were configured as its members earlier, and have not confirmed that they hold no data of it. Start them, or restart this node to bootstrap the group without them."
                                 .formatted(wanted.name(), inDoubt));
             } else {
                 report(
-                        "waiting for %s to found group %s; answered so far: %s%s"
+                        "waiting for %s to bootstrap group %s; answered so far: %s%s"
                                 .formatted(
                                         founds
                                                 ? "all nodes"
@@ -365,9 +365,9 @@ public final class Formation {
             } else if (!probe.getFormed() && !probe.getVotersList().equals(wanted.voters())) {
                 report(
                         probe.getVotersList().isEmpty()
-                                ? "%s isn't ready to found group %s"
+                                ? "%s is not ready to bootstrap group %s"
                                         .formatted(other.nodeId(), wanted.name())
-                                : "%s is configured for other voters of group %s: its are %s, ours %s"
+                                : "%s is configured with different voters for group %s: it has %s, and this node has %s. Configure the same members on all nodes."
                                         .formatted(
                                                 other.nodeId(),
                                                 wanted.name(),
@@ -397,7 +397,7 @@ public final class Formation {
                     && !theirs.isEmpty()
                     && !theirs.endsWith(":" + address.get().port())) {
                 report(
-                        "%s is configured for %s at %s, this node for %s: waiting until both say the same to enter group %s"
+                        "the configuration of %s has member %s at %s, but this node's has it at %s. Configure the same address on both. Until then, this node does not enter group %s."
                                 .formatted(
                                         node,
                                         voter,
@@ -437,7 +437,7 @@ public final class Formation {
         ProbeReply probe = reply.get().getProbe();
         if (!probe.getClusterId().equals(settings.clusterId().toString())) {
             report(
-                    "%s belongs to another cluster: its id is %s, ours %s. A member without data that runs as bin/etcd joins it with --initial-cluster-state=existing"
+                    "%s belongs to another cluster: its cluster ID is %s, and this node's is %s. Check the peer addresses and cluster.name. If this member runs as bin/etcd and has no data, start it with --initial-cluster-state=existing to join that cluster."
                             .formatted(node.nodeId(), probe.getClusterId(), settings.clusterId()));
             return Optional.empty();
         }
@@ -447,7 +447,7 @@ public final class Formation {
     private boolean hasExpectedName(PeerAddress node, ProbeReply probe) {
         String found = RaftId.parse(probe.getRaftId()).node();
         if (!found.equals(node.nodeId())) {
-            report("the address of %s is answered by %s".formatted(node.nodeId(), found));
+            report("the address that is configured for node %s belongs to node %s. Check the names and addresses in cluster.peers (--initial-cluster).".formatted(node.nodeId(), found));
         }
         return found.equals(node.nodeId());
     }

@@ -230,7 +230,7 @@ public final class Founders implements AutoCloseable {
 
     private synchronized void store(Map<UUID, Group> updates) throws IOException {
         if (closed) {
-            throw new IOException("the directories are closed: the node stops");
+            throw new IOException("the data directories are closed, because the node is stopping");
         }
         Map<UUID, Group> changed = new TreeMap<>(groups);
         changed.putAll(updates);

@@ -91,11 +91,11 @@ public record GroupLeaver(
                 FileTrees.delete(path);
             }
             LOG.info(
-                    "this node stopped before it was in group {}: fetching everything again",
+                    "this node stopped before it had finished joining group {}: fetching the data again",
                     group.name());
         } else {
             LOG.info(
-                    "this node was taken out of group {}: what it had is in {}", group.name(), had);
+                    "this node was removed from group {}: its former data is in {}", group.name(), had);
         }
     }
 

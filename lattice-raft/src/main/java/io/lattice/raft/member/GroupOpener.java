@@ -134,7 +134,7 @@ public final class GroupOpener {
                 restored.putBack();
             } else {
                 known.note(entered.id(), entry.founders(), entry.publicId());
-                LOG.info("founding group {} with {}", entered.name(), entry.founders());
+                LOG.info("bootstrapping group {} with {}", entered.name(), entry.founders());
                 takeRestored(entered);
                 // Clients keep seeing etcd's cluster id, so the term must continue from etcd's.
                 if (origin.etcd().isPresent()) {
@@ -158,9 +158,9 @@ public final class GroupOpener {
 
     private String missingLog(GroupSettings entered) throws IOException {
         return RestoredState.isAnyWaiting(settings.dataDirectory())
-                ? "--force-new-cluster was interrupted, and the data are waiting in %s: start with --force-new-cluster again"
+                ? "--force-new-cluster was interrupted, and the data is still in %s. Start with --force-new-cluster again."
                         .formatted(settings.dataDirectory())
-                : "the Raft log of %s in group %s is gone from %s: it may have voted, and must not begin with an empty log; bring it back. If other members have the data, move %s and %s aside to rejoin as a new member; if not, --force-new-cluster serves what the store holds"
+                : "the Raft log of %s in group %s is gone from %s. This member may have voted, so it must not start with an empty log. Put the log back if you can. Otherwise, if other members have the data, move %s and %s aside to rejoin as a new member. If none has, start with --force-new-cluster to serve the data in this node's store."
                         .formatted(
                                 self(),
                                 entered.name(),
@@ -202,7 +202,7 @@ public final class GroupOpener {
             Optional<String> difference = difference(left, formation, gone.get());
             if (difference.isPresent()) {
                 throw DirectoryException.ofOtherCluster(
-                        "group %s was founded again while this node was away, or the other nodes run on data from before a recovery: %s. %s may have the only copy of some writes, so run `lattice recover` here first. To join the others without its data, move %s and %s aside"
+                        "group %s was bootstrapped again while this node was away, or the other nodes run on data from before a recovery: %s. %s may have the only copy of some writes, so run `lattice recover` here first. To join the others without its data, move %s and %s aside."
                                 .formatted(
                                         left.name(),
                                         difference.get(),
@@ -214,7 +214,7 @@ public final class GroupOpener {
             // the leaving one.
             if (gone.get().removed() || (left.fixed() && addressOf(settings.nodeId()) == null)) {
                 throw DirectoryException.ofRemovedNode(
-                        "%s was removed from the cluster (etcdctl member remove): to add it again as a new member, move %s and %s aside"
+                        "%s was removed from the cluster (etcdctl member remove). To add it again as a new member, first move %s and %s aside."
                                 .formatted(
                                         self(), settings.walDirectory(), settings.dataDirectory()));
             }
@@ -232,17 +232,17 @@ public final class GroupOpener {
         List<String> anew = formation.foundersAnew(founders);
         if (!anew.isEmpty()) {
             return Optional.of(
-                    "it began with %s, the former one with %s".formatted(anew, founders));
+                    "their group began with the members %s, and this node's with %s".formatted(anew, founders));
         }
         long known = KnownIndex.read(new RaftFolders(settings.walDirectory(), left.id()).log());
         long stored = gone.stored();
         long publicId = identity.founders().publicId(left.id());
         if (known > 0 && PublicIds.differ(publicId, gone.publicId())) {
-            return Optional.of("it has another cluster id, %x".formatted(gone.publicId()));
+            return Optional.of("their group has another cluster ID, %x".formatted(gone.publicId()));
         }
         return stored > 0 && stored < known
                 ? Optional.of(
-                        "its log ends at entry %d, the former one had entry %d"
+                        "their log ends at entry %d, but this node's reached entry %d"
                                 .formatted(stored, known))
                 : Optional.empty();
     }

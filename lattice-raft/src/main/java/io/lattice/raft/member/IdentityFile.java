@@ -93,7 +93,7 @@ record IdentityFile(List<Path> directories) {
                     .findFirst()
                     .ifPresent(name -> {
                         throw new DirectoryException(
-                                "%s has no %s file but holds %s: it isn't a directory of Lattice; allowed: an empty one"
+                                "%s is not a Lattice directory: it has no %s file, but contains %s. Use an empty directory, or move its contents away."
                                         .formatted(directory, NAME, name));
                     });
         }

@@ -113,9 +113,9 @@ final class JoinRequests {
     private static String problem(Newcomer newcomer, @Nullable PeerReply reply) {
         String address = newcomer.address.hostPort();
         return reply == null
-                ? "nothing answers at %s, where %s should be"
+                ? "nothing answers at %s, which is the address of %s"
                         .formatted(address, newcomer.address.nodeId())
-                : "%s is at %s, where %s should be: another machine has its configuration or address"
+                : "%s answers at %s instead of %s: two machines have the same configuration or address"
                         .formatted(reply.getProbe().getRaftId(), address, newcomer.raftId);
     }
 
@@ -124,7 +124,7 @@ final class JoinRequests {
         Long reported = newcomer.reportedNanos;
         if (reported == null || now - reported >= REPORT_NANOS) {
             newcomer.reportedNanos = now;
-            LOG.warn("{} can't be taken in: {}", newcomer.raftId, problem);
+            LOG.warn("{} cannot join the group: {}", newcomer.raftId, problem);
         }
     }
 }

@@ -82,7 +82,7 @@ record Joiner(
                                 ? String.join("; ", obstacles)
                                 : view.flushedIndex() < 0
                                         ? "fetching the data"
-                                        : "fetching the data, which reach log entry "
+                                        : "fetching the data, now at log entry "
                                                 + view.flushedIndex());
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);

@@ -104,7 +104,7 @@ public record LoneCluster(
                             .keySet();
             if (members.size() > 1) {
                 throw new DirectoryException(
-                        "--force-new-cluster was given at the last start too, and group %s has grown to %s since. Remove the option. If the other members are lost again, run `lattice force` first. To obey the option at every start, as etcd does, set cluster.allow_repeated_force = true, or the variable LATTICE_CLUSTER_ALLOW_REPEATED_FORCE=true. Each such start then drops the other members, and all writes that only they have"
+                        "--force-new-cluster was given at the last start too, and group %s has grown to %s since. Remove the option. If the other members are lost again, run `lattice force` first. To obey the option at every start, as etcd does, set cluster.allow_repeated_force = true, or the variable LATTICE_CLUSTER_ALLOW_REPEATED_FORCE=true. Each such start then drops the other members, and all writes that only they have."
                                 .formatted(group.name(), new TreeSet<>(members)));
             }
         }
@@ -142,7 +142,7 @@ public record LoneCluster(
         });
         if (lost.isEmpty() || !leaderless.isEmpty()) {
             throw new DirectoryException(
-                    "--force-new-cluster: found %s running with data of the cluster; allowed when the others are lost: start without it, or stop them and move their directories aside first"
+                    "cannot use --force-new-cluster while other members are running with the cluster's data: %s. Start without the option, or first stop those members and move their directories aside."
                             .formatted(lost.isEmpty() ? all : leaderless));
         }
         return lost;
@@ -201,7 +201,7 @@ public record LoneCluster(
         // Either the node was joining with a restored state, or an interrupted attempt has copied
         // the state and moved the log aside.
         if (state.isWaiting() && (former.founders().isFetching(group.id()) || !folders.hasLog())) {
-            LOG.warn("a new cluster begins with the waiting state of group {}", group.name());
+            LOG.warn("forcing a new cluster from the restored or migrated data of group {} that is waiting on this node", group.name());
             return;
         }
         // The node may have run since an interrupted attempt made a copy.
@@ -216,7 +216,7 @@ public record LoneCluster(
                                         sink -> LogEntries.read(folders.log(), sink),
                                         database));
         LOG.warn(
-                "a new cluster begins with what {} has of group {}, up to entry {}{}",
+                "forcing a new cluster from the data that {} has of group {}, up to log entry {}{}",
                 former.raftId(),
                 group.name(),
                 end,
@@ -240,7 +240,7 @@ public record LoneCluster(
         FileTrees.sync(state);
         FileTrees.sync(Objects.requireNonNull(store(group).toAbsolutePath().getParent()));
         LOG.warn(
-                "the former log and state are in {} and {}: delete them when the new cluster has proved to hold all data",
+                "the previous Raft log and store are kept in {} and {}. Delete them once you have checked that the new cluster has all the data.",
                 log,
                 state);
     }

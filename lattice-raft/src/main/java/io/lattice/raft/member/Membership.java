@@ -109,7 +109,7 @@ public final class Membership {
                         "%s is not among the %s of group %s: %s"
                                 .formatted(
                                         nodeId,
-                                        listener ? "listeners" : "voters",
+                                        listener ? "learners" : "voters",
                                         group.name(),
                                         group.nodeIds(listener))));
     }
@@ -120,7 +120,7 @@ public final class Membership {
         if (!view.isReadyLeader()) {
             String leader = view.leader();
             return Admissions.refused(
-                    "not the leader" + (leader == null ? "" : ", who is " + leader));
+                    "not the leader" + (leader == null ? "" : " (the leader is " + leader + ")"));
         }
         noteLeaving(request.getRaftId());
         return Admissions.refused(reason);
@@ -156,7 +156,7 @@ public final class Membership {
             if (voters.contains(node)) {
                 promotions.attempt(listener.getId().toString());
             } else if (!listeners.contains(node) && isLeavingOrDead(listener)) {
-                LOG.info("{} has no place in the group any more", listener);
+                LOG.info("{} is no longer configured as a member of the group", listener);
                 var _ = changes.change(current, current.without(listener));
                 return;
             }
@@ -236,7 +236,7 @@ public final class Membership {
         if (successor == null || (failed != null && now - failed < FAILED_NANOS)) {
             return false;
         }
-        LOG.info("this node has no place among the voters any more: {} is to lead", successor);
+        LOG.info("this node is no longer configured as a voter: handing leadership to {}", successor);
         var _ =
                 leadership
                         .moveTo(successor)

@@ -47,7 +47,7 @@ record MembershipChanges(RatisCalls calls, RaftView view) {
                         LOG.info("the members are {}", changed);
                     } else {
                         LOG.warn(
-                                "the members were not changed to {}: {}",
+                                "could not change the group's members to {}: {}",
                                 changed,
                                 cause.getMessage());
                     }
@@ -72,7 +72,7 @@ record MembershipChanges(RatisCalls calls, RaftView view) {
             LOG.info(
                     "{} becomes a {}: the members are to be {}",
                     member.getId(),
-                    listener ? "listener" : "voter",
+                    listener ? "learner" : "voter",
                     changed);
         }
     }

@@ -55,15 +55,15 @@ record Origin(String name) {
         return equals(other)
                 ? Optional.empty()
                 : Optional.of(
-                        "%s would begin group %s with %s, this node with %s: %s"
+                        "%s would bootstrap group %s with %s, but this node with %s. %s"
                                 .formatted(
                                         node,
                                         group,
                                         other,
                                         this,
                                         etcd().isPresent()
-                                                ? "their data differ. Stop the member whose data is wrong, remove its member/, and start it with --initial-cluster-state=existing once the others serve"
-                                                : "waiting until both have restored the same snapshot"));
+                                                ? "Their data differ. Stop the member whose data is wrong, remove its member/ directory, and start it with --initial-cluster-state=existing once the others serve."
+                                                : "This node is waiting until both have restored the same snapshot."));
     }
 
     /// Returns the reason why this node cannot join a group that others have founded; empty if it
@@ -77,7 +77,7 @@ record Origin(String name) {
         return fits
                 ? Optional.empty()
                 : Optional.of(
-                        "group %s exists on %s and didn't begin with what was restored here: to use the snapshot, stop those nodes and restore it on them, too; to join them without it, move %s aside"
+                        "group %s already exists on %s, and was not started from the snapshot that was restored here. To use the snapshot, stop those nodes and restore it on them too. To join them without it, move %s aside."
                                 .formatted(group, founded.keySet(), directory));
     }
 
@@ -85,10 +85,10 @@ record Origin(String name) {
     /// group.
     String advice() {
         if (etcd().isPresent()) {
-            return ". Start the other members on their data too, or start once with --force-new-cluster to serve this member's data alone";
+            return ". Start the other members on their data too, or start once with --force-new-cluster to serve this member's data alone.";
         }
         return isRestored()
-                ? ". A restored snapshot is waiting here: restore it on the other nodes too and start them, or, to serve it alone, start once with --force-new-cluster or name only this node in --initial-cluster (cluster.peers)"
+                ? ". A restored snapshot is waiting here: restore it on the other nodes too and start them, or, to serve it alone, start once with --force-new-cluster or name only this node in --initial-cluster (cluster.peers)."
                 : "";
     }
 
@@ -97,6 +97,6 @@ record Origin(String name) {
         return etcd().map(it ->
                         "etcd's data up to entry %d, with the digest %s"
                                 .formatted(it.end().index(), it.digest()))
-                .orElse(isRestored() ? "the restored snapshot " + name : "nothing");
+                .orElse(isRestored() ? "the restored snapshot " + name : "no data");
     }
 }

@@ -64,7 +64,7 @@ final class Promotions {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             if (!view.isClosing()) {
-                LOG.warn("{} was not made a voter", raftId, e);
+                LOG.warn("could not promote {} to a voter", raftId, e);
             }
         } finally {
             attempts.remove(raftId);

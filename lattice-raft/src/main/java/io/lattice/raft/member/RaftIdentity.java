@@ -103,14 +103,14 @@ public final class RaftIdentity implements AutoCloseable {
             String owner = contents.get(1 - missing).getProperty(RAFT_ID);
             throw new DirectoryException(
                     RestoredState.isAnyWaiting(empty)
-                            ? "%s holds a restored snapshot, but %s still holds the log of %s from before the restore: move %s aside to start with the snapshot"
+                            ? "%s holds a restored snapshot, but %s still holds the log of %s from before the restore. Move %s aside to start with the snapshot."
                                     .formatted(empty, other, owner, other)
-                            : "%s is empty, but %s belongs to %s: a volume is missing, or one of the two was deleted; bring it back, or, if other members have the data, move both aside to rejoin as a new member"
+                            : "%s is empty, but %s belongs to %s: a volume is not mounted, or a directory was deleted. Put it back. Or, if other members have the data, move both directories aside to rejoin as a new member."
                                     .formatted(empty, other, owner));
         }
         if (!data.equals(wal)) {
             throw new DirectoryException(
-                    "%s belongs to %s, but %s to %s: they must be of the same node"
+                    "%s belongs to %s, but %s belongs to %s. Use a data directory and a log directory of the same node."
                             .formatted(directories.get(0), data, directories.get(1), wal));
         }
         requireOurs(directories.get(0), data, settings);
@@ -122,13 +122,13 @@ public final class RaftIdentity implements AutoCloseable {
         String node = RaftId.parse(stored.getProperty(RAFT_ID, "")).node();
         if (!node.equals(settings.nodeId())) {
             throw new DirectoryException(
-                    "%s belongs to node %s, but this is node %s: cluster.node_id or the directory is another's"
+                    "%s belongs to node %s, but this is node %s. Correct cluster.node_id, or use this node's own directory."
                             .formatted(directory, node, settings.nodeId()));
         }
         String cluster = settings.clusterId().toString();
         if (!cluster.equals(stored.getProperty(CLUSTER))) {
             throw new DirectoryException(
-                    "%s belongs to another cluster, with the id %s, but this cluster's is %s"
+                    "%s belongs to another cluster, with the ID %s, but this node is configured for the ID %s. Check cluster.name, and that this is the right directory."
                             .formatted(directory, stored.getProperty(CLUSTER), cluster));
         }
     }

@@ -64,13 +64,13 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
                     : null;
         } catch (AccessDeniedException | NoSuchFileException e) {
             throw new IOException(
-                    "cannot read %s: run this command as root or as the node's user, and not while the node starts"
+                    "cannot read %s. Run this command as root or as the node's user, and not while the node starts."
                             .formatted(e.getFile()),
                     e);
         } catch (IOException | DirectoryException | StorageException e) {
             if (String.valueOf(e.getMessage()).contains("No space left")) {
                 throw new IOException(
-                        "--work-dir: found a full disk; allowed room for a copy of the node's log",
+                        "the disk of --work-dir is full. Free some space, or pass a --work-dir with room for a copy of the node's Raft log.",
                         e);
             }
             DirectoryException renamed =

@@ -70,7 +70,7 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
         Speaker speaker = plainSpeaker();
         return speaker == Speaker.UNKNOWN
                 ? Optional.of(
-                        "it seems to speak TLS, but this node dials it in plain text: give it a peer URL with https, and give this node peer certificates. If the address is a proxy, the member behind it may be down instead")
+                        "it seems to speak TLS, but this node dials it in plain text: give it a peer URL with https, and give this node peer certificates. If the address is a proxy, the member behind it may be down instead.")
                 : describe(speaker);
     }
 
@@ -98,9 +98,9 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
         return switch (speaker) {
             case ETCD ->
                     Optional.of(
-                            "it is an etcd, and Lattice cannot be a member of an etcd cluster: remove this member there or start an etcd in its place, then move the data with `lattice migrate` or a snapshot");
+                            "it is an etcd, and Lattice cannot be a member of an etcd cluster. Remove this member from that cluster, or start etcd in its place. Then move the data with `lattice migrate` or a snapshot.");
             case HTTP ->
-                    Optional.of("it is an HTTP server, perhaps a client port, and no Raft port");
+                    Optional.of("it is an HTTP server, perhaps a client port, and not a Raft port. Check the peer URL.");
             case RAFT_PORT, UNKNOWN -> Optional.empty();
         };
     }

@@ -70,7 +70,7 @@ public final class StoredVotes {
                 // No term or vote has been stored yet, or this node has left the group.
                 LOG.trace("no term yet", e);
             } catch (IOException e) {
-                fatal.accept("a vote can't be made durable", e);
+                fatal.accept("cannot sync a Raft vote to disk", e);
             }
         }
     }

@@ -106,7 +106,7 @@ final class Confirmations {
                             .getLogData()
                             .equals(sent.getStateMachineLogEntry().getLogData())) {
                 String evidence =
-                        "the leader has another entry %d of term %d than this node"
+                        "log entry %d of term %d differs between the leader and this node"
                                 .formatted(sent.getIndex(), sent.getTerm());
                 diverged.accept(groupOf(request), evidence);
                 throw new IOException(evidence);

@@ -140,6 +140,6 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
     /// Returns a description for log messages.
     @Override
     public String toString() {
-        return listeners.isEmpty() ? voters.toString() : voters + " and the listeners " + listeners;
+        return listeners.isEmpty() ? voters.toString() : voters + " and the learners " + listeners;
     }
 }

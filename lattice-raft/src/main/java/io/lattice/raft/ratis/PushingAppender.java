@@ -440,9 +440,9 @@ final class PushingAppender extends LogAppenderBase {
         } catch (IOException e) {
             // A file is truncated only after its node has stopped leading.
             if (!(e instanceof FileNotFoundException) && isRunning()) {
-                fatal.accept("the Raft log can't be read for a follower", e);
+                fatal.accept("cannot read Raft log entries that a follower needs", e);
             } else if (!unreadable && first >= getRaftLog().getStartIndex()) {
-                LOG.error("entry {} can't be read from the log for {}", first, follower, e);
+                LOG.error("cannot read entry {} from the Raft log to send it to {}", first, follower, e);
             }
             unreadable = true;
             entries.pause();

@@ -184,7 +184,7 @@ public final class RatisCalls implements LocalDivision {
     private void manage(GroupManagementRequest request, String wanted) throws IOException {
         RaftClientReply reply = await(server.groupManagementAsync(request));
         if (!reply.isSuccess()) {
-            throw new IOException("the Raft group can't be " + wanted, reply.getException());
+            throw new IOException("the Raft group cannot be " + wanted, reply.getException());
         }
     }
 

@@ -207,7 +207,7 @@ public final class RatisServer {
                         closed.complete(null);
                     } catch (IOException | RuntimeException | Error e) {
                         // Perhaps nobody waits any more.
-                        LOG.warn("consensus was not closed cleanly", e);
+                        LOG.warn("the Raft server did not shut down cleanly", e);
                         closed.completeExceptionally(e);
                     }
                 });
@@ -217,10 +217,10 @@ public final class RatisServer {
         } catch (TimeoutException e) {
             LOG.debug("the groups are closed, connections are still being closed", e);
         } catch (ExecutionException e) {
-            throw new IOException("consensus was not closed cleanly", e.getCause());
+            throw new IOException("the Raft server did not shut down cleanly", e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while consensus was being closed");
+            throw new InterruptedIOException("interrupted while the Raft server was shutting down");
         }
     }
 
@@ -231,7 +231,7 @@ public final class RatisServer {
         long patienceMs = GROUPS_PATIENCE_MS;
         while (!groupsClosed.getAsBoolean()) {
             if (patienceMs <= 0) {
-                LOG.warn("a group is still being closed, and may still write");
+                LOG.warn("a Raft group has not finished shutting down, and may still write to disk");
                 return;
             }
             TimeUnit.MILLISECONDS.sleep(CLOSE_LOOK_MS);

@@ -204,7 +204,7 @@ final class SerializedAppends {
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request)
             throws IOException {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
-        await(() -> !installing.test(group), "the former snapshot of " + group + " isn't in force");
+        await(() -> !installing.test(group), "the previous snapshot of " + group + " is still being installed");
         if (!request.hasSnapshotChunk()) {
             return server.installSnapshot(request);
         }

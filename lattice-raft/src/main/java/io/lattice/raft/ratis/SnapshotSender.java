@@ -192,7 +192,7 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                 await(CHUNKS_IN_FLIGHT_MAX - 1, STALL);
                 if (!logContinues(last)) {
                     throw new IOException(
-                            "the log behind the snapshot has grown too large to be kept");
+                            "the Raft log grew too large during the transfer to keep the entries that follow the snapshot");
                 }
                 byte[] data =
                         new byte

@@ -103,11 +103,11 @@ final class SnapshotTransfers {
         failedNanos = now;
         if (cause instanceof IOException) {
             LOG.warn(
-                    "the snapshot for {} broke off: {}",
+                    "failed to send a snapshot to {}: {}",
                     appender.getFollowerId(),
                     cause.getMessage());
         } else {
-            LOG.warn("the snapshot for {} broke off", appender.getFollowerId(), cause);
+            LOG.warn("failed to send a snapshot to {}", appender.getFollowerId(), cause);
         }
     }
 

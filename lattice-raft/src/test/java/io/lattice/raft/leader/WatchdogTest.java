@@ -149,7 +149,7 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(Watchdog.DISK_HUNG.minus(LONG).plus(LOOK));
-        assertThat(node.done).containsExactly("fatal: the Raft log's disk doesn't sync");
+        assertThat(node.done).containsExactly("fatal: the Raft log's disk hangs");
     }
 
     @Test
@@ -157,14 +157,14 @@ class WatchdogTest {
         node.committed++;
 
         pass(Watchdog.DISK_SLOW.plus(LOOK));
-        assertThat(node.done).hasSize(1).first().asString().contains("nothing was applied");
+        assertThat(node.done).hasSize(1).first().asString().contains("no committed entry was applied");
 
         node.leads = false;
         pass(Watchdog.DISK_HUNG.minus(Watchdog.DISK_SLOW));
         assertThat(node.done)
                 .hasSize(2)
                 .last()
-                .isEqualTo("fatal: committed entries aren't applied any more");
+                .isEqualTo("fatal: applying committed entries to the store is stuck");
     }
 
     @Test
@@ -187,7 +187,7 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(LOOK);
-        assertThat(node.done).containsExactly("fatal: the Raft log's disk doesn't take a new term");
+        assertThat(node.done).containsExactly("fatal: cannot write a new term to the Raft log's disk");
     }
 
     @Test
@@ -209,7 +209,7 @@ class WatchdogTest {
 
         node.follower("n3", 0, 2 * ELECTION.toMillis() + 1);
         pass(LOOK);
-        assertThat(node.done).containsExactly("a majority of the voters is silent");
+        assertThat(node.done).containsExactly("this node has lost contact with a majority of the voters");
     }
 
     @Test
@@ -234,7 +234,7 @@ class WatchdogTest {
 
         node.refusedNanos = Watchdog.REFUSED.toNanos();
         pass(LOOK);
-        assertThat(node.done).hasSize(1).first().asString().contains("refused every entry");
+        assertThat(node.done).hasSize(1).first().asString().contains("refused every new entry");
     }
 
     /// Nothing is sent to n2, which so says nothing either, from now on.
@@ -254,7 +254,7 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         cutOff(Watchdog.CUT_OFF.plusSeconds(5));
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 can be reached");
+        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 is reachable");
 
         cutOff(Watchdog.CUT_OFF_PAUSE.minusSeconds(10));
         assertThat(node.done).hasSize(1);
@@ -268,14 +268,14 @@ class WatchdogTest {
         node.voters = List.of(SELF, "n3");
         node.listeners = List.of("n2");
         cutOff(Watchdog.CUT_OFF.plusSeconds(5));
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 can be reached");
+        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 is reachable");
 
         node.done.clear();
         node.follower("n2", 0, 0);
         node.follower("n3", 0, LONG.toMillis());
         pass(Watchdog.PAUSE.plusSeconds(1));
 
-        assertThat(node.done).hasSize(1).first().isEqualTo("a majority of the voters is silent");
+        assertThat(node.done).hasSize(1).first().isEqualTo("this node has lost contact with a majority of the voters");
     }
 
     @Test
@@ -318,7 +318,7 @@ class WatchdogTest {
 
         pass(Watchdog.CUT_OFF.plusSeconds(1));
 
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 can be reached");
+        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 is reachable");
     }
 
     @Test
@@ -330,7 +330,7 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(Duration.ofSeconds(2));
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 answers, but stores");
+        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 responds, but has stopped storing");
 
         pass(Watchdog.CUT_OFF_PAUSE.minusSeconds(10));
         assertThat(node.done).hasSize(1);
@@ -348,7 +348,7 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(Duration.ofSeconds(2));
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 answers, but stores");
+        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 responds, but has stopped storing");
     }
 
     @Test

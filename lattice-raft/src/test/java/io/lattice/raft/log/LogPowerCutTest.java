@@ -266,7 +266,7 @@ class LogPowerCutTest {
 
         assertThatThrownBy(() -> LogRepair.run(log, 999))
                 .isInstanceOf(DirectoryException.class)
-                .hasMessageContaining("ends at entry 1, but had entry 1000");
+                .hasMessageContaining("ends at entry 1, although it once reached entry 1000");
         assertThat(LogRepair.run(log, 1_000)).isEqualTo(new LogExtent(0, 1));
     }
 }

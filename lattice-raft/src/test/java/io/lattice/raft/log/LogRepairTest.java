@@ -259,7 +259,7 @@ class LogRepairTest {
 
         assertThatThrownBy(() -> LogRepair.run(folder, -1))
                 .isInstanceOf(DirectoryException.class)
-                .hasMessageContaining("something follows");
+                .hasMessageContaining("more data follows");
         assertThat(Files.readAllBytes(segment)).isEqualTo(bytes);
     }
 

@@ -81,6 +81,6 @@ class AgreedPlaceTest {
     @Test
     void aNewNodeNeedsANameOfItsOwn() {
         assertThat(place("n1", "host2:2380").refusal())
-                .contains("n1 is that of the member at host1:2380");
+                .contains("n1 already belongs to the member at host1:2380");
     }
 }

@@ -385,6 +385,6 @@ class SerializedAppendsTest {
         installing = true;
         assertThatThrownBy(() -> turns.installSnapshot(part))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("isn't in force after PT5S");
+                .hasMessageContaining("is still being installed after PT5S");
     }
 }
