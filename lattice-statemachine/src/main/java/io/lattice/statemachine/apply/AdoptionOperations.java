@@ -69,7 +69,7 @@ final class AdoptionOperations {
             }
             case STEP_NOT_SET ->
                     throw new IllegalStateException(
-                            "the log holds a step that this version of Lattice does not know");
+                            "the Raft log holds a step that this version of Lattice does not know, so this node needs a newer version");
         };
     }
 

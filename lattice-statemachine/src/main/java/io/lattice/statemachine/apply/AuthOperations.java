@@ -158,8 +158,7 @@ final class AuthOperations {
                     revokePermission(auth, command.getRoleRevokePermission());
             case LOGIN, OPERATION_NOT_SET ->
                     throw new IllegalStateException(
-                            "the log holds a change of users that this version of Lattice does not"
-                                    + " know");
+                            "the Raft log holds a change of users that this version of Lattice does not know, so this node needs a newer version");
         };
     }
 

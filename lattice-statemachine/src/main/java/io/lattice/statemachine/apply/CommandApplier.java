@@ -123,7 +123,7 @@ final class CommandApplier {
             }
             case OPERATION_NOT_SET ->
                     throw new IllegalStateException(
-                            "the log holds a command that this version of Lattice does not know");
+                            "the Raft log holds a command that this version of Lattice does not know, so this node needs a newer version");
         };
     }
 

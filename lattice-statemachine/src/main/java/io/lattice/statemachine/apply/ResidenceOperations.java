@@ -58,7 +58,7 @@ final class ResidenceOperations {
                     case CREATE -> create(batch, before, step);
                     case STEP_NOT_SET ->
                             throw new IllegalStateException(
-                                    "the log holds a step that this version of Lattice does not know");
+                                    "the Raft log holds a step that this version of Lattice does not know, so this node needs a newer version");
                 };
         Keyspace after = batch.keyspace(keyspace);
         return refusal == null

@@ -136,7 +136,7 @@ public final class BoltFile implements AutoCloseable {
     private void addBucket(byte[] key, byte[] value, boolean isBucket) throws BoltException {
         String name = new String(key, StandardCharsets.UTF_8);
         if (!isBucket || value.length < BUCKET_BYTES) {
-            throw damaged("the entry " + name + " beside its buckets is none");
+            throw damaged("the entry " + name + " in its list of buckets is not a bucket");
         }
         ByteBuffer bytes = ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN);
         ByteBuffer inline =
@@ -158,7 +158,7 @@ public final class BoltFile implements AutoCloseable {
         }
         if (newest == null) {
             throw new BoltException(
-                    "%s is no snapshot of etcd: found %d bytes without a meta page of bbolt that matches its checksum"
+                    "%s is not an etcd snapshot, or is damaged: its %d bytes contain no valid bbolt meta page"
                             .formatted(path, channel.size()));
         }
         return newest;
@@ -191,7 +191,7 @@ public final class BoltFile implements AutoCloseable {
     /// @param kinds a bit mask of the page kinds that are allowed
     Page page(long id, int kinds, String of) throws IOException {
         if (id < 2 || id >= meta.pages) {
-            throw damaged("%s names page %d of %d".formatted(of, id, meta.pages));
+            throw damaged("%s refers to page %d, but there are only %d pages".formatted(of, id, meta.pages));
         }
         ByteBuffer page = filled(id, meta.pageBytes);
         int kind = page.getShort(PageFormat.KIND_AT) & 0xffff;
@@ -203,7 +203,7 @@ public final class BoltFile implements AutoCloseable {
         long count = 1 + (page.getInt(PageFormat.OVERFLOW_AT) & 0xffff_ffffL);
         if (count > meta.pages - id) {
             throw damaged(
-                    "page %d says that %d pages follow it, of %d"
+                    "page %d claims %d overflow pages, but the file has only %d pages"
                             .formatted(id, count - 1, meta.pages));
         }
         long bytes = count * meta.pageBytes;

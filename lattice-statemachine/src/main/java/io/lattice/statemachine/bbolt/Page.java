@@ -89,7 +89,7 @@ final class Page {
     byte[] read(long from, long length) throws IOException {
         if (length > ENTRY_BYTES_MAX) {
             throw new BoltException(
-                    "the snapshot has a key or value of %d bytes; allowed %d, an eighth of the heap (LATTICE_JAVA_OPTS=-Xmx… gives more)"
+                    "the snapshot has a key or value of %d bytes, which exceeds the limit of %d, an eighth of the Java heap. Raise the heap with LATTICE_JAVA_OPTS=-Xmx<size>."
                             .formatted(length, ENTRY_BYTES_MAX));
         }
         byte[] part = new byte[(int) length];

@@ -53,10 +53,10 @@ final class TreeReader {
 
     private void read(BoltFile file, Page page, String name, int depth) throws IOException {
         if (page.count() == 0) {
-            throw damaged(name + ", in the midst of " + of + ", is empty");
+            throw damaged(name + ", in the middle of " + of + ", is empty");
         }
         if (depth > DEPTH_MAX) {
-            throw damaged(of + " has pages that lead in circles");
+            throw damaged(of + " has pages that form a cycle");
         }
         if (page.isLeaf()) {
             readLeaf(page, name);
@@ -71,7 +71,7 @@ final class TreeReader {
             room = roomBehind(room, first.length, name);
             Page below = file.page(child, BRANCH | LEAF, name);
             if (begun && Arrays.compareUnsigned(last, first) >= 0) {
-                throw damaged("the keys in " + name + " don't ascend");
+                throw damaged("the keys in " + name + " are out of order");
             }
             read(file, below, "page " + child, depth + 1);
         }
@@ -105,7 +105,7 @@ final class TreeReader {
             byte[] value = bytes(page, element, offset, keyBytes, page.intAt(element + 12), name);
             room = roomBehind(room, (long) key.length + value.length, name);
             if (begun && Arrays.compareUnsigned(last, key) >= 0) {
-                throw damaged("the keys in " + name + " don't ascend");
+                throw damaged("the keys in " + name + " are out of order");
             }
             last = key;
             begun = true;

@@ -250,9 +250,9 @@ public record StoreMetadata(
             throw new StorageException(
                     "the cluster was upgraded: it uses feature level "
                             + level
-                            + ", this version of Lattice knows up to "
+                            + ", but this version of Lattice supports only up to "
                             + FeatureLevel.own()
-                            + "; start a newer version");
+                            + ". Start a newer version.");
         }
     }
 
@@ -302,8 +302,9 @@ public record StoreMetadata(
             throw new StorageException(
                     "the store has format version "
                             + found
-                            + ", this version of Lattice reads up to "
-                            + FORMAT_OUT_OF_LINE);
+                            + ", but this version of Lattice reads only up to "
+                            + FORMAT_OUT_OF_LINE
+                            + ". Start a newer version.");
         }
     }
 

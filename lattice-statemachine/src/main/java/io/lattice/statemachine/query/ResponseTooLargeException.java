@@ -16,7 +16,7 @@ public final class ResponseTooLargeException extends RuntimeException {
     /// because a client that retried with a smaller request would write twice.
     ResponseTooLargeException ofApplied() {
         return new ResponseTooLargeException(
-                "lattice: the request was applied, but its answer can't be given: "
+                "lattice: the request was applied, but its response cannot be returned: "
                         + Objects.requireNonNull(getMessage()).replaceFirst("^lattice: ", ""));
     }
 

@@ -119,7 +119,7 @@ final class SortedRange implements RangeSource {
         double passes = (double) held[0] * left / Math.max(1, passing[0]) / heldBytesMax;
         if (passes > PASSES_MAX) {
             throw new ResponseTooLargeException(
-                    "lattice: sorting this range takes %d MiB, allowed are %d MiB; narrow it, or sort by key"
+                    "lattice: sorting this range needs %d MiB, which exceeds the limit of %d MiB. Request a smaller range, or sort by key."
                             .formatted(held[0] >> 20, (PASSES_MAX * heldBytesMax) >> 20));
         }
         chosen.addAll(first.sorted());

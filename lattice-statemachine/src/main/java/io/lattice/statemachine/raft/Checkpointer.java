@@ -155,7 +155,7 @@ final class Checkpointer {
                 try {
                     deletion.run();
                 } catch (IOException | UncheckedIOException e) {
-                    LOG.warn("files that are no longer needed were not deleted", e);
+                    LOG.warn("could not delete obsolete files, which still take up disk space", e);
                 }
             });
         } catch (RejectedExecutionException e) {
@@ -316,7 +316,7 @@ final class Checkpointer {
                 log.purge(expendable)
                         .whenComplete((_, e) -> {
                             if (e != null) {
-                                LOG.warn("the log was not purged up to {}", expendable, e);
+                                LOG.warn("could not purge the Raft log up to entry {}", expendable, e);
                             }
                         });
     }

@@ -49,7 +49,7 @@ final class CommitMark implements AutoCloseable {
         this.last = found;
         if (first != second) {
             LOG.warn(
-                    "{} is damaged, half written or from an earlier version: entries after {} are applied once there is a leader",
+                    "{} is damaged, half written or from an earlier version, and is reset. The entries after {} will be applied once there is a leader. No action is needed.",
                     file,
                     found);
         }
@@ -91,7 +91,7 @@ final class CommitMark implements AutoCloseable {
 
     private static void warn(Path file, IOException failure) {
         LOG.warn(
-                "{} can't be used: without a leader, this node may show an older state after it was killed than before",
+                "cannot record the commit index in {}. If this node is killed and restarts, it may serve older data until there is a leader.",
                 file,
                 failure);
     }

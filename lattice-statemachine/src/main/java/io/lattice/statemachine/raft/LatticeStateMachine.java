@@ -360,7 +360,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         long applied = appliedIndex();
         if (!log.isEmpty() && applied + 1 < log.first()) {
             throw new IOException(
-                    "the Raft log begins at entry %d, but the state in %s ends at entry %d: entries between are missing; empty this node's data and log directories, and it rejoins with the other nodes' copy"
+                    "the Raft log begins at entry %d, but the state in %s ends at entry %d: the entries between are missing. If the other members have a majority, move this node's data and log directories aside, and it rejoins with their copy."
                             .formatted(log.first(), storage.database(), applied));
         }
     }
@@ -376,7 +376,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         if (log.isEmpty() || log.last() >= applied) {
             return;
         }
-        LOG.warn("the log ends at {}, before the state at {}: dropping it", log.last(), applied);
+        LOG.warn("discarding the Raft log, which ends at entry {}, because the store is already at entry {}. No action is needed.", log.last(), applied);
         try (Stream<Path> files = Files.list(current)) {
             for (Path file : (Iterable<Path>) files::iterator) {
                 if (file.getFileName().toString().startsWith("log_")) {
@@ -548,7 +548,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         try {
             store().advance(position);
         } catch (RuntimeException e) {
-            damage.fail("a committed log entry can't be passed over", e);
+            damage.fail("cannot record a committed log entry as applied", e);
             if (damage.isStalled()) {
                 return;
             }
@@ -630,7 +630,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         @Override
         public void failed(Throwable cause) {
             if (!closing) {
-                damage.fail("the state can't be made durable", cause);
+                damage.fail("cannot sync the store to disk", cause);
             }
         }
     }
@@ -669,7 +669,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         listener.failed(
                 followsFailedCheck(cause)
                         ? what
-                                + ", probably because the disk has failed a check for a file (see the kernel log)"
+                                + ", probably because of a disk error while checking whether a file exists (see the kernel log)"
                         : what,
                 cause);
     }
@@ -699,7 +699,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     public void close() throws IOException {
         if (!closing) {
             listener.failed(
-                    "Ratis closed the state machine",
+                    "the Raft library (Ratis) shut down the group unexpectedly",
                     new IllegalStateException("unexpected close of the division"));
         }
         release();

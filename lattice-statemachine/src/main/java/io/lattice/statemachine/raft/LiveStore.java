@@ -76,7 +76,7 @@ final class LiveStore {
             // The previous process did not finish installing this snapshot. The receiver's
             // verification may be long ago.
             LOG.warn(
-                    "{} ends before the checkpoint {}, and is replaced by it. Either its files were deleted, or the installation of a snapshot was interrupted",
+                    "{} ends before the checkpoint {}, and is replaced by it. Either its files were deleted, or the installation of a snapshot was interrupted.",
                     storage.database(),
                     newest.get().path().getFileName());
             opened.close();

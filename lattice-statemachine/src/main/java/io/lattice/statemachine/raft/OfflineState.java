@@ -58,7 +58,7 @@ public final class OfflineState {
         FileTrees.delete(replayed);
         if (end.index() < 0) {
             throw new IOException(
-                    "this node has not received any data yet, so there is nothing to force. Run `lattice recover` to find a node that has the data");
+                    "this node has not received any data yet, so there is nothing to force. Run `lattice recover` to find a node that has the data.");
         }
         RestoredState.rewind(target, options, /* keepMembers= */ false);
         return end;

@@ -78,7 +78,7 @@ final class RepairRecord {
                 Files.createLink(pending.resolve(file.getFileName()), file);
             }
         } catch (IOException e) {
-            LOG.warn("the evidence of the damage in {} was not kept", file, e);
+            LOG.warn("could not save a sample of the damaged file {} for diagnosis. The repair continues.", file, e);
         }
     }
 
@@ -94,7 +94,7 @@ final class RepairRecord {
             FileTrees.delete(folder());
             FileTrees.moveOver(root.resolve(PENDING), folder());
         } catch (IOException e) {
-            LOG.warn("after a restart, this member will not know of its repair", e);
+            LOG.warn("could not record the completed repair on disk, so this member will not remember it after a restart", e);
         }
     }
 

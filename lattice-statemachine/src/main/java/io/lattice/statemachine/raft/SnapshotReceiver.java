@@ -214,7 +214,7 @@ public final class SnapshotReceiver {
                             ? damage.file().getFileName() + " is damaged"
                             : e.getMessage();
             LOG.error(
-                    "refusing the snapshot from {}: {}. If this repeats, move the leadership to another member, and replace the sender's data",
+                    "refusing the snapshot from {}: {}. If this repeats, move the leadership to another member, and replace the sender's data.",
                     request.getServerRequest().getRequestorId().toStringUtf8(),
                     reason);
             discard();

@@ -93,7 +93,7 @@ public final class StoreVerifier {
         StoreDamage.Found found = damage.found();
         if (found != null) {
             throw new IOException(
-                    "this member sends no snapshot, because %s is damaged"
+                    "this member cannot send a snapshot, because %s is damaged"
                             .formatted(found.cause().file()));
         }
     }

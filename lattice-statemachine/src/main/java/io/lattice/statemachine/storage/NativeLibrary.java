@@ -47,7 +47,7 @@ final class NativeLibrary {
             }
         } catch (UnsatisfiedLinkError e) {
             throw new StorageException(
-                    "RocksDB's library can't be loaded (%s), nor can a copy of it (%s). It needs glibc, libgcc_s and libstdc++ in the versions that docs/install.md names"
+                    "RocksDB's library can't be loaded (%s), nor can a copy of it (%s). It needs glibc, libgcc_s and libstdc++ in the versions that docs/install.md names."
                             .formatted(notInstalled.getMessage(), e.getMessage()),
                     e);
         } catch (IOException e) {

@@ -49,8 +49,7 @@ public record MemberChecks(AgreedMembers members, Predicate<String> started) {
             }
             case CHANGE_NOT_SET ->
                     throw new IllegalStateException(
-                            "the log holds a change of members that this version of Lattice does"
-                                    + " not know");
+                            "the Raft log holds a change of members that this version of Lattice does not know, so this node needs a newer version");
         };
     }
 

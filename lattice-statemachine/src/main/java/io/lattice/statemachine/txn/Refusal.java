@@ -41,7 +41,7 @@ public enum Refusal {
     /// A command took effect, but the data for its large response has since been compacted.
     ANSWER_LOST(
             Code.RESOURCE_EXHAUSTED,
-            "lattice: the request was applied, but what its answer would have is compacted"),
+            "lattice: the request was applied, but its response cannot be returned, because the data for it has been compacted"),
     /// The tenant is being imported.
     ARRIVING(
             Code.UNAVAILABLE,
@@ -69,12 +69,12 @@ public enum Refusal {
             "lattice: the tenant is moving to another group, or has left this one"),
 
     /// A step of creating, moving or erasing a tenant does not fit the tenant's residence.
-    STALE_STEP(Code.ABORTED, "lattice: the step is outdated: the tenant's residence has changed"),
+    STALE_STEP(Code.ABORTED, "lattice: the request is outdated, because the tenant was created, moved or erased in the meantime"),
 
     /// An import was to begin in a tenant that has data.
     NOT_EMPTY(
             Code.FAILED_PRECONDITION,
-            "lattice: found a tenant that has or had data; allowed one that was never used"),
+            "lattice: the tenant has or had data. Use a tenant that was never used: deleting its keys is not enough."),
     /// A step of an import is for a tenant that is not being imported.
     NOT_ARRIVING(
             Code.FAILED_PRECONDITION,

@@ -234,6 +234,6 @@ final class MemberOperationsTest {
                         .build();
 
         assertThatThrownBy(() -> driver.apply(raise))
-                .hasStackTraceContaining("start a newer version");
+                .hasStackTraceContaining("Start a newer version");
     }
 }

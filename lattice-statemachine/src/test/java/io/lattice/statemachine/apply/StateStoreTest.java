@@ -397,7 +397,7 @@ final class StateStoreTest {
         assertThatThrownBy(() -> StateStore.open(directory, OPTIONS))
                 .isInstanceOf(StorageException.class)
                 .hasMessage(
-                        "the store has format version 9, this version of Lattice reads up to 3");
+                        "the store has format version 9, but this version of Lattice reads only up to 3. Start a newer version.");
     }
 
     @Test
@@ -408,8 +408,7 @@ final class StateStoreTest {
         assertThatThrownBy(() -> StateStore.open(directory, OPTIONS))
                 .isInstanceOf(StorageException.class)
                 .hasMessage(
-                        "the cluster was upgraded: it uses feature level 99, this version of Lattice"
-                                + " knows up to %d; start a newer version",
+                        "the cluster was upgraded: it uses feature level 99, but this version of Lattice supports only up to %d. Start a newer version.",
                         FeatureLevel.own());
     }
 

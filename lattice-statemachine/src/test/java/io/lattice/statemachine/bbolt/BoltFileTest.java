@@ -143,7 +143,7 @@ class BoltFileTest {
             assertThatThrownBy(() -> read(cut))
                     .isInstanceOf(BoltException.class)
                     .hasMessageContaining(
-                            bytes < 80 ? "is no snapshot" : "it is cut short: it has " + bytes);
+                            bytes < 80 ? "is not an etcd snapshot" : "it is cut short: it has " + bytes);
         }
     }
 
@@ -153,7 +153,7 @@ class BoltFileTest {
 
         assertThatThrownBy(() -> BoltFile.open(text))
                 .isInstanceOf(BoltException.class)
-                .hasMessageContaining("found 30000 bytes without a meta page");
+                .hasMessageContaining("its 30000 bytes contain no valid bbolt meta page");
     }
 
     @Test
@@ -205,7 +205,7 @@ class BoltFileTest {
 
         assertThatThrownBy(() -> read(path))
                 .isInstanceOf(BoltException.class)
-                .hasMessageContaining("has a key or value of 2000000000 bytes; allowed ");
+                .hasMessageContaining("has a key or value of 2000000000 bytes, which exceeds the limit of ");
     }
 
     /// Damage that no check can see, as in a value, may give other records; all else is told as what it is.

@@ -92,7 +92,7 @@ final class AppliedAnswerTest {
                                             StoreDriver.KEYSPACE, command, before, 1, () -> false)))
                     .isInstanceOf(ResponseTooLargeException.class)
                     .hasMessageStartingWith("lattice: the request was applied, but ")
-                    .hasMessageContaining("sorting this range takes");
+                    .hasMessageContaining("sorting this range needs");
         }
     }
 
