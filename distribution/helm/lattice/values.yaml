@@ -11,17 +11,17 @@ image:
   # Pins the image, as in sha256:0123….
   digest: ""
   pullPolicy: IfNotPresent
-  # global.imagePullSecrets count in addition.
+  # These are used together with global.imagePullSecrets.
   pullSecrets: []
 
 # Set this to the previous version's feature level when you upgrade, so that `helm rollback` stays possible
-# (docs/upgrade.md). The value -1 holds nothing.
+# (docs/upgrade.md). With -1, the feature level is not held back.
 heldLevel: -1
 
-# The names of the objects begin with this, and it cannot change. The default is the release's name. For a dependency,
-# it is RELEASE-lattice, or RELEASE-ALIAS.
+# The prefix of the objects' names. It cannot be changed after the installation. The default is the release's name, or
+# RELEASE-lattice or RELEASE-ALIAS if this chart is a dependency of another.
 name: ""
-# Helm's usual spellings: fullnameOverride is the same as name, and nameOverride gives RELEASE-NAMEOVERRIDE.
+# Helm's conventional values: fullnameOverride is the same as name, and nameOverride gives RELEASE-NAMEOVERRIDE.
 fullnameOverride: ""
 nameOverride: ""
 clusterDomain: cluster.local
@@ -77,7 +77,7 @@ networkPolicy:
   clientsFrom: []
   # The default is everyone.
   metricsFrom: []
-  # Further whole rules.
+  # Additional ingress rules, in the format of a NetworkPolicy.
   extraIngress: []
 
 # Further keys of config/lattice.toml, such as {limits: {backend_quota_bytes: 4294967296}}.
@@ -96,23 +96,25 @@ restore:
   enabled: false
   # The default is the release's own backup. The S3 settings and the keyring are those in config.
   from: ""
-  # A time with its zone, such as "2026-12-26T14:05:00Z". The default is the newest point.
+  # A time with its zone, such as "2026-12-26T14:05:00Z". The default is the latest state in the backup.
   at: ""
-  # Raises the revision and compacts the history, for clients that remember later revisions. The value 0 does neither.
+  # Raises the restored revision by this amount and compacts the history, so that clients that have seen later revisions
+  # reload their data. The value 0 does neither.
   bumpRevision: 1000000000
   # Further options of `lattice backup restore`, such as --single-group.
   extraArgs: []
 
 # Recovers from a lost majority with the volume of one pod. `lattice recover` prints the steps (docs/kubernetes.md).
 recover:
-  # The pod and the id of its cluster, such as kv-2/5f0c83a1d94e37b2. It acts once, because the result has another id.
+  # The pod and its cluster ID, such as kv-2/5f0c83a1d94e37b2. The recovery runs only once, because the recovered
+  # cluster gets a new ID.
   from: ""
-  # As in restore.
+  # See restore.bumpRevision.
   bumpRevision: 1000000000
 
 # An existing service account for the members, whose identity may use the backup's bucket.
 serviceAccountName: ""
-# Creates such an account instead.
+# Lets the chart create the service account instead.
 serviceAccount:
   create: false
   annotations: {}

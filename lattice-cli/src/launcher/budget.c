@@ -69,8 +69,8 @@ static long long budget_in_file(const char *path) {
 static long long budget_in_variable(const char *value) {
     long long budget = value[strspn(value, "0123456789")] == '\0' ? budget_of(value) : 0;
     if (budget == 0) {
-        fail("%s is %s; allowed is an integer from %lld to %lld", VARIABLE, value, BUDGET_MIN,
-             BUDGET_MAX);
+        fail("invalid value \"%s\" for %s: expected a number of bytes from %lld to %lld", value,
+             VARIABLE, BUDGET_MIN, BUDGET_MAX);
     }
     return budget;
 }
@@ -104,7 +104,8 @@ static void warn_if_short(long long budget, long long memory) {
              memory >> 20, BUDGET_MIN >> 20);
     } else if (memory >> 20 < budget >> 20) {
         warn("warning: limits.memory_bytes is %lld MiB, but the machine or container has only "
-             "%lld MiB, so the node may be killed; lower the key or remove it",
+             "%lld MiB, so the node may run out of memory and be killed. Lower "
+             "limits.memory_bytes, or remove it.",
              budget >> 20, memory >> 20);
     }
 }

@@ -95,7 +95,9 @@ static const char *find_same_build(struct search *search, const char *prefix) {
 
 static const char *find_named(struct search *search, const char *named) {
     if (!is_installation(named)) {
-        fail("LATTICE_HOME: found %s, which has no lib/classpath; allowed an unpacked release", named);
+        fail("LATTICE_HOME is %s, which is not a Lattice release: it has no lib/classpath. Set "
+             "LATTICE_HOME to the directory of an unpacked release.",
+             named);
     }
     const char *home = if_trusted(search, named);
     if (home == NULL) {
@@ -117,7 +119,9 @@ static const char *find_for_copy(const char *program, const char *prefix, const 
              "the program in the release's bin/.",
              program, search.refusal, STANDARD_HOME);
     }
-    warn("%s was copied from another release than the one in %s, which it runs", program, home);
+    warn("%s was copied from a release that cannot be found, so it runs the different release in "
+         "%s. To run its own release, set LATTICE_HOME to that release's directory.",
+         program, home);
     return home;
 }
 
@@ -184,8 +188,8 @@ const char *find_java(const char *home) {
     const char *java =
         named != NULL && java_release(named) >= REQUIRED_JAVA ? named : newest_system_java();
     if (java == NULL && (java = java_of_build(home)) == NULL) {
-        fail("no Java %d or newer: this distribution lacks its runtime/, JAVA_HOME names none, and "
-             "none is under " SYSTEM_RUNTIMES,
+        fail("cannot find Java %d or newer in this installation's runtime/, in JAVA_HOME or under "
+             SYSTEM_RUNTIMES ". Install it, or set JAVA_HOME to its directory.",
              REQUIRED_JAVA);
     }
     return java;

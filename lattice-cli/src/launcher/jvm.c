@@ -77,7 +77,8 @@ static void *run_main_thread(void *data) {
     JavaVM *vm;
     JNIEnv *env;
     if (launch->create(&vm, (void **)&env, &settings) != JNI_OK) {
-        fail("the Java runtime cannot start; check LATTICE_JAVA_OPTS and config/jvm.options");
+        fail("the Java runtime cannot start. Check the options in LATTICE_JAVA_OPTS and "
+             "config/jvm.options.");
     }
     call_main(env, launch->arguments);
     launch->status = (*env)->ExceptionCheck(env) ? EXIT_FAILURE : EXIT_SUCCESS;

@@ -118,8 +118,8 @@ static void append_class_cache(struct words *options, const char *cache) {
 static void check_time(const char *home, const char *jar) {
     struct stat status;
     if (read_status(format("%s/lib/%s", home, jar), &status, 0) && status.st_mtime != JARS_TIME) {
-        warn("starting without the class cache, which takes longer: the jars were copied without "
-             "their time; mend it by: touch -d @%d %s/lib/*.jar",
+        warn("starting without the class cache, which takes longer, because the modification time "
+             "of the jar files has changed. To fix it, run: touch -d @%d %s/lib/*.jar",
              JARS_TIME, home);
     }
 }
@@ -142,7 +142,7 @@ struct words jvm_options(const char *home, const char *java_home, struct words a
     // In a fixed order, as the class cache needs it.
     struct words jars = split(read_required(format("%s/lib/classpath", home)), "\r\n");
     if (jars.count == 0) {
-        fail("%s/lib/classpath names no jar", home);
+        fail("%s/lib/classpath lists no jar files. Install Lattice again.", home);
     }
 
     struct words options = {0};

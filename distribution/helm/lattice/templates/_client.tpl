@@ -1,8 +1,10 @@
 {{/* Where root's password is, as a secretKeyRef in JSON. */}}
 {{- define "lattice.password" -}}
 {{- $auth := .Values.auth -}}
-{{- if eq (empty $auth.rootPassword) (empty $auth.existingSecret) -}}
-{{- fail (printf "auth: found %s of rootPassword and existingSecret; allowed one of them" (ternary "neither" "both" (empty $auth.rootPassword))) -}}
+{{- if not (or $auth.rootPassword $auth.existingSecret) -}}
+{{- fail "auth.enabled is true, but the user root has no password. Set auth.rootPassword or auth.existingSecret." -}}
+{{- else if and $auth.rootPassword $auth.existingSecret -}}
+{{- fail "auth.rootPassword and auth.existingSecret cannot be used together. Remove one of them." -}}
 {{- else if $auth.existingSecret -}}
 {{ dict "name" $auth.existingSecret "key" ($auth.existingSecretPasswordKey | default "password") | toJson }}
 {{- else -}}

@@ -19,7 +19,7 @@
 {{- $values := index . 1 | default (dict) -}}
 {{- range $key := rest (rest .) }}
 {{- if hasKey $values $key }}
-{{- fail (printf "config.%s.%s: found a key that the chart sets itself; allowed the other keys of config/lattice.toml" $section $key) }}
+{{- fail (printf "config.%s.%s cannot be set, because the chart manages this key. Remove it from your values." $section $key) }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -43,7 +43,7 @@ backup.to = "/mnt/backup/{{ include "lattice.name" . }}"
 {{- end }}
 {{- $to := ((.Values.config).backup).to | default "/mnt/backup" | toString }}
 {{- if or (hasPrefix "/var/tmp" $to) (and .Values.backupClaimName (not (regexMatch "^(s3://|/mnt/backup(/|$))" $to))) }}
-{{- fail (printf "config.backup.to: found %q; allowed a bucket, or a folder in /mnt/backup with backupClaimName" $to) }}
+{{- fail (printf "invalid value %q for config.backup.to: expected s3://BUCKET/PREFIX, or a directory under /mnt/backup, where the chart mounts the volume claim that backupClaimName names" $to) }}
 {{- end }}
 {{- include "lattice.refuseKeys" (list "cluster" ((.Values.config).cluster) "name" "node_id" "peers" "initial_state" "raft_bind" "raft_address") }}
 {{- include "lattice.refuseKeys" (list "listeners.grpc" (((.Values.config).listeners).grpc) "bind" "insecure" "tls_chain_path" "tls_key_path" "client_ca_path") }}

@@ -35,7 +35,7 @@ empty.
 {{- $before := (lookup "v1" "ConfigMap" .Release.Namespace (include "lattice.name" .)).data | default dict -}}
 {{- $members := int ($before.members | default $before.replicas | default 3) -}}
 {{- if and (eq (toString $before.replicas) "0") (gt $replicas 0) (lt $replicas $members) -}}
-{{- fail (printf "replicas: found %d; allowed %d or more, because a stopped cluster cannot remove members" $replicas $members) -}}
+{{- fail (printf "cannot go from replicas=0 to replicas=%d: the cluster has %d members, and a stopped cluster cannot remove members. Start it with replicas=%d first, and then scale it down." $replicas $members $members) -}}
 {{- end -}}
 {{ $replicas | default $members }}
 {{- end -}}

@@ -70,9 +70,9 @@ volumeMounts:
 {{- $recover := .Values.recover -}}
 {{- $name := include "lattice.name" . -}}
 {{- if not (regexMatch (printf "^%s-[0-%d]/[0-9a-f]{16}$" $name (sub (include "lattice.members" .) 1)) $recover.from) -}}
-{{- fail (printf "invalid value %q for recover.from: expected a member's pod, a slash and the id of its cluster. `kubectl exec %s-0 -- lattice recover --config /etc/lattice/lattice.toml` prints it" $recover.from $name) -}}
+{{- fail (printf "invalid value %q for recover.from: expected POD/CLUSTER_ID, where POD is a member's pod. To get the value, run `kubectl exec %s-0 -- lattice recover --config /etc/lattice/lattice.toml`." $recover.from $name) -}}
 {{- else if include "lattice.hasControlPlane" . -}}
-{{- fail "recover.from cannot be used with a control plane" -}}
+{{- fail "recover.from cannot be used with a control plane (config.control_plane.mode=clustor). The chart can recover only a standalone cluster." -}}
 {{- end -}}
 - force
 - --from={{ $recover.from }}
@@ -87,9 +87,9 @@ volumeMounts:
 {{- define "lattice.restore" -}}
 {{- $restore := .Values.restore -}}
 {{- if not (or $restore.from .Values.backupClaimName ((.Values.config).backup).to) -}}
-{{- fail "restore: found no backup; allowed restore.from, config.backup.to or backupClaimName" -}}
+{{- fail "restore.enabled is true, but no backup location is set. Set restore.from, config.backup.to or backupClaimName." -}}
 {{- else if include "lattice.hasControlPlane" . -}}
-{{- fail "restore: found config.control_plane.mode=clustor; allowed standalone" -}}
+{{- fail "restore.enabled cannot be used with a control plane (config.control_plane.mode=clustor). The chart can restore only a standalone cluster." -}}
 {{- end -}}
 - backup
 - restore

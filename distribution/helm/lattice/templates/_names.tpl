@@ -1,14 +1,14 @@
 {{/* The name of the StatefulSet. It leaves room for the suffixes of pods and Jobs. */}}
 {{- define "lattice.name" -}}
 {{- if and .Values.name .Values.fullnameOverride (ne (toString .Values.name) (toString .Values.fullnameOverride)) -}}
-{{- fail "found name and fullnameOverride; allowed one of them" -}}
+{{- fail (printf "name (%q) and fullnameOverride (%q) differ, but both set the name of the chart's objects. Remove one of them." (toString .Values.name) (toString .Values.fullnameOverride)) -}}
 {{- end -}}
 {{- $name := .Values.name | default .Values.fullnameOverride -}}
 {{- if not $name -}}
 {{- $name = include "lattice.defaultName" . -}}
 {{- end -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) -}}
-{{- fail (printf "name: found %q; allowed up to 40 lower-case letters, digits and hyphens, beginning with a letter" $name) -}}
+{{- fail (printf "invalid name %q for the chart's objects: expected up to 40 lower-case letters, digits and hyphens, beginning with a letter and not ending with a hyphen. Choose another with --set name=NAME." $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end -}}
@@ -41,7 +41,7 @@ the volumes and the members' addresses depend on it. Helm does not cache lookups
 {{/* The name of the Secret with the certificate; empty without TLS. */}}
 {{- define "lattice.secret" -}}
 {{- if and .Values.tls.secretName .Values.tls.certManager.issuerRef -}}
-{{- fail "tls: found secretName and certManager.issuerRef; allowed one of them" -}}
+{{- fail "tls.secretName and tls.certManager.issuerRef cannot be used together. Remove one of them." -}}
 {{- else if .Values.tls.certManager.issuerRef -}}
 {{ include "lattice.name" . }}-tls
 {{- else -}}

@@ -1,6 +1,6 @@
 {{- $auth := .Values.auth | default dict }}
 {{- if and (or $auth.rootPassword $auth.existingSecret) (not $auth.enabled) }}
-{{- fail "auth: found a password while auth.enabled is false, which would leave the cluster open; allowed both or neither" }}
+{{- fail "auth.rootPassword or auth.existingSecret is set, but auth.enabled is false, so the chart would not turn on authentication. Set auth.enabled=true, or remove the password." }}
 {{- end }}
 {{- with $auth.rootPassword }}
 apiVersion: v1

@@ -1,6 +1,6 @@
 {{- if (.Values.serviceAccount).create }}
 {{- if .Values.serviceAccountName }}
-{{- fail "found serviceAccountName and serviceAccount.create; allowed one of them" }}
+{{- fail "serviceAccountName and serviceAccount.create cannot be used together. Either name an existing service account, or let the chart create one." }}
 {{- end }}
 apiVersion: v1
 kind: ServiceAccount

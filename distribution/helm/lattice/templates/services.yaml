@@ -1,7 +1,7 @@
 {{- $service := .Values.service | default dict -}}
 {{- $type := $service.type | default "ClusterIP" -}}
 {{- if and $service.nodePort (eq $type "ClusterIP") -}}
-{{- fail "service.nodePort: found service.type=ClusterIP; allowed NodePort or LoadBalancer" -}}
+{{- fail "service.nodePort cannot be used with service.type=ClusterIP. Set service.type to NodePort or LoadBalancer, or remove service.nodePort." -}}
 {{- end -}}
 apiVersion: v1
 kind: Service

@@ -3,7 +3,7 @@
 {{- $persistent := dig "enabled" true .Values.persistence -}}
 {{- $notes := dict "lattice/chart" .Chart.Name "lattice/repository" (include "lattice.namedRepository" .) -}}
 {{- if and (or (.Values.restore).from (.Values.restore).at) (not .Values.restore.enabled) -}}
-{{- fail "restore: found from or at while restore.enabled is false, which would restore nothing; allowed both or neither" -}}
+{{- fail "restore.from or restore.at is set, but restore.enabled is false, so nothing would be restored. Set restore.enabled=true, or remove these values." -}}
 {{- end -}}
 {{- /* Nothing in the pods' template depends on the number of replicas, so scaling restarts no member. */ -}}
 apiVersion: apps/v1

@@ -148,7 +148,8 @@ class LauncherTest {
 
         assertThat(ended.status()).isEqualTo(1);
         assertThat(ended.output())
-                .contains("is " + value + "; allowed is an integer from 402653184");
+                .contains("invalid value \"" + value + "\" for LATTICE_LIMITS_MEMORY_BYTES")
+                .contains("expected a number of bytes from 402653184");
     }
 
     @ParameterizedTest
