@@ -28,7 +28,10 @@ final class CheckArm64 {
 
     void main(String[] arguments) throws IOException {
         if (arguments.length != 1 || !Files.isDirectory(Path.of(arguments[0]))) {
-            System.err.println("CheckArm64: found " + List.of(arguments) + "; allowed one folder");
+            System.err.println(
+                    "CheckArm64: invalid arguments "
+                            + List.of(arguments)
+                            + ": expected one existing directory");
             System.exit(2);
         }
         try (Stream<Path> paths = Files.walk(Path.of(arguments[0]).toRealPath())) {
@@ -40,7 +43,7 @@ final class CheckArm64 {
             }
         }
         if (!foreign.isEmpty()) {
-            System.err.println("CheckArm64: found code that is not for Linux on ARM64:");
+            System.err.println("CheckArm64: these files are not built for Linux on ARM64:");
             foreign.forEach(name -> System.err.println("  " + name));
             System.exit(1);
         }

@@ -24,7 +24,7 @@ func main() {
 	duration := flag.Duration("for", time.Hour, "how long the cluster ages")
 	flag.Parse()
 	if *duration < durationMin || flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "ageing: found --for %v and %d arguments; allowed are %v or more, and no arguments\n", *duration, flag.NArg(), durationMin)
+		fmt.Fprintf(os.Stderr, "ageing: --for must be at least %v and there must be no arguments, but --for is %v and the arguments are %q\n", durationMin, *duration, flag.Args())
 		os.Exit(2)
 	}
 	samples, err := age(*program, *parent, *duration)

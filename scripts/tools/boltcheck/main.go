@@ -97,7 +97,7 @@ func checkBranches(tx *bolt.Tx) error {
 			return err
 		}
 		if page.Type == "branch" && page.Count < 2 {
-			return fmt.Errorf("the branch on page %d has %d children; allowed 2 or more", id, page.Count)
+			return fmt.Errorf("the branch on page %d has %d children, but a branch needs at least 2", id, page.Count)
 		}
 		// The header of a free page is stale.
 		if page.Type != "free" {

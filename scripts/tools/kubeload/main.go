@@ -66,7 +66,7 @@ func main() {
 	s.endpoints, s.pids = fields(*endpoints), fields(*pids)
 	chosen := loads[flag.Arg(0)]
 	if chosen == nil || flag.NArg() != 1 {
-		fmt.Fprintf(os.Stderr, "kubeload: found the arguments %q; allowed is one of write, fill, list\n", flag.Args())
+		fmt.Fprintf(os.Stderr, "kubeload: invalid arguments %q: expected write, fill or list\n", flag.Args())
 		os.Exit(2)
 	}
 	if len(s.endpoints) == 0 || s.rate < 0 || s.writers < 1 || s.objects < 1 || s.duration <= 0 {
@@ -74,7 +74,7 @@ func main() {
 		os.Exit(2)
 	}
 	if s.objectBytes < 0 || s.objectBytes > objectBytesMax {
-		fmt.Fprintf(os.Stderr, "kubeload: --object-bytes is %d; allowed is 0 to %d\n", s.objectBytes, objectBytesMax)
+		fmt.Fprintf(os.Stderr, "kubeload: invalid value %d for --object-bytes: expected 0 to %d\n", s.objectBytes, objectBytesMax)
 		os.Exit(2)
 	}
 	if err := measure(chosen, s); err != nil {

@@ -84,7 +84,7 @@ func main() {
 func run(endpoints []string, tenant, name string, duration time.Duration) (err error) {
 	index := slices.IndexFunc(rows, func(each row) bool { return each.name == name })
 	if index < 0 {
-		return fmt.Errorf("found the row %q; allowed are those that neighbour lists without arguments", name)
+		return fmt.Errorf("unknown row %q. Run neighbour without arguments to list the rows.", name)
 	}
 	var nodes []node
 	for _, endpoint := range endpoints {

@@ -51,7 +51,7 @@ func main() {
 	flag.Parse()
 	c.endpoints = strings.Split(*endpoints, ",")
 	if unknown := unknownSteps(flag.Args()); len(unknown) > 0 || flag.NArg() == 0 || c.keys < 1 || c.valueSize < 0 {
-		fmt.Fprintf(os.Stderr, "scale: found steps %q, %d keys, values of %d bytes; allowed steps %s, 1 key or more\n",
+		fmt.Fprintf(os.Stderr, "scale: invalid arguments (steps %q, %d keys, values of %d bytes): expected one or more of the steps %s, at least 1 key, and a value size of 0 or more\n",
 			flag.Args(), c.keys, c.valueSize, strings.Join(stepNames(), ", "))
 		os.Exit(2)
 	}

@@ -58,7 +58,7 @@ func main() {
 func (t table) addMessage(message reflect.Type) string {
 	version, known := t.versions[message.PkgPath()]
 	if _, custom := reflect.PointerTo(message).MethodByName("MarshalJSON"); custom || !known {
-		log.Fatalf("found %v, which has its own encoding or no API version; add it to the scalars", message)
+		log.Fatalf("the type %v has its own encoding or no API version. Add it to the scalars.", message)
 	}
 	name := version + "." + message.Name()
 	if _, added := t.lines[name]; added {
@@ -71,7 +71,7 @@ func (t table) addMessage(message reflect.Type) string {
 		}
 		wire := strings.Split(field.Tag.Get("protobuf"), ",")
 		if len(wire) < 2 {
-			log.Fatalf("found no protobuf number for %s.%s", name, field.Name)
+			log.Fatalf("the field %s.%s has no protobuf number", name, field.Name)
 		}
 		json := strings.Split(field.Tag.Get("json"), ",")
 		if json[0] == "" && !field.Anonymous {
@@ -108,7 +108,7 @@ func (t table) typeOf(value reflect.Type, version string) string {
 		}
 		return "[]" + t.typeOf(value.Elem(), version)
 	}
-	log.Fatalf("found the type %v, which the table cannot express", value)
+	log.Fatalf("the table cannot express the type %v", value)
 	return ""
 }
 

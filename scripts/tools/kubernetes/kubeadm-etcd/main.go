@@ -68,7 +68,7 @@ func parse(members []string) ([]etcdutil.Member, error) {
 	for _, member := range members {
 		name, url, found := strings.Cut(member, "=")
 		if !found {
-			return nil, fmt.Errorf("found the member %q; allowed NAME=PEERURL", member)
+			return nil, fmt.Errorf("invalid member %q: expected NAME=PEERURL", member)
 		}
 		parsed = append(parsed, etcdutil.Member{Name: name, PeerURL: url})
 	}

@@ -15,6 +15,6 @@ func TestConsecutiveSeedsCombineEveryStepVictimAndKind(t *testing.T) {
 	}
 
 	if len(seen) != combinations {
-		t.Errorf("found %d combinations; allowed %d", len(seen), combinations)
+		t.Errorf("got %d combinations, want %d", len(seen), combinations)
 	}
 }

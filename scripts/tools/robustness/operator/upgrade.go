@@ -113,7 +113,7 @@ func (o *Operator) awaitOneLife() error {
 		err := node.AwaitGRPC(func(ctx context.Context, client *clientv3.Client) error {
 			life, err := backup.Life(ctx, client)
 			if lives[node.Name] = life; err == nil && (life == "" || life != lives[o.founder().Name]) {
-				err = fmt.Errorf("the nodes have the lives %v", lives)
+				err = fmt.Errorf("the nodes do not all report the same incarnation of the cluster: %v", lives)
 			}
 			return err
 		})
