@@ -47,6 +47,7 @@ class MessageWordingTest {
                     "CANCELLED: client cancelled",
                     "Failed to resolve name",
                     "HTTP status code 404",
+                    "Keepalive failed",
                     "Network closed for unknown reason",
                     "TLS negotiation",
                     "exceeds maximum size",

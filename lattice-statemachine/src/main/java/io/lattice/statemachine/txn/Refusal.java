@@ -78,7 +78,7 @@ public enum Refusal {
     /// A step of an import is for a tenant that is not being imported.
     NOT_ARRIVING(
             Code.FAILED_PRECONDITION,
-            "lattice: found a tenant that serves clients; allowed a standby or an unfinished restore"),
+            "lattice: the tenant already serves clients. Data can only be imported into a standby or an unfinished restore."),
     /// An import does not continue where the last one ended.
     IMPORT_CONFLICT(Code.FAILED_PRECONDITION, "lattice: another import into the tenant is running"),
     /// An import has records that are out of order or that no store can hold.
