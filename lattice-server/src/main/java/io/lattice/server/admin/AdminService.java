@@ -96,7 +96,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     /// In an open cluster, every certificate of its CA could otherwise read an etcd with the nodes' credentials.
     private static final Status UNLISTED =
             Status.PERMISSION_DENIED.withDescription(
-                    "lattice: only a named administrator may run an adoption, because it gives access to etcd's data. Use a certificate that is listed in admin.identities or by \"lattice cluster close --admin\".");
+                    "lattice: only a named administrator may run an adoption, because it gives access to etcd's data. Use a certificate that is listed in admin.identities or by `lattice cluster close --admin`.");
 
     private final GroupHandle group;
     private final LinearizableGate gate;

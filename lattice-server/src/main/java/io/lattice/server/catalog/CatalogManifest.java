@@ -159,7 +159,7 @@ public final class CatalogManifest implements ManifestSource {
         });
         if (!ignored.isEmpty()) {
             LOG.warn(
-                    "the settings of the tenants {} in the configuration file are ignored, except for their limits, because the cluster now stores its tenants in its catalog. Change them with \"lattice tenant set\".",
+                    "the settings of the tenants {} in the configuration file are ignored, except for their limits, because the cluster now stores its tenants in its catalog. Change them with `lattice tenant set`.",
                     new TreeSet<>(ignored));
         }
     }
@@ -300,7 +300,7 @@ public final class CatalogManifest implements ManifestSource {
                 new RivalCopies.Rival(
                         nodeId, copy, parse(copy, held.documents), System.nanoTime()))) {
             LOG.error(
-                    "the catalog of tenants in group g1 lacks changes that node {} has in its own copy, and that node keeps using its copy. Run \"lattice status\" to see how to resolve the conflict.",
+                    "the catalog of tenants in group g1 lacks changes that node {} has in its own copy, and that node keeps using its copy. Run `lattice status` to see how to resolve the conflict.",
                     nodeId);
             publishAgain();
         }

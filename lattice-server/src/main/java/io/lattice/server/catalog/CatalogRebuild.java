@@ -38,7 +38,7 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
         }
         if (sides.isEmpty()) {
             throw refusal(
-                    "there is nothing to rebuild: no running node has a copy of the catalog that conflicts with the one in group g1. This command is needed only while \"lattice status\" reports such a conflict.");
+                    "there is nothing to rebuild: no running node has a copy of the catalog that conflicts with the one in group g1. This command is needed only while `lattice status` reports such a conflict.");
         }
         if (chosen == null) {
             throw refusal(

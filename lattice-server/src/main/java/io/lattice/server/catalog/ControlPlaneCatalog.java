@@ -44,7 +44,7 @@ final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
                 (_, _) -> {
                     throw Status.FAILED_PRECONDITION
                             .withDescription(
-                                    "lattice: this cluster uses a control plane, so it has no catalog of its own to rebuild. Change its manifest with \"lattice cp apply\".")
+                                    "lattice: this cluster uses a control plane, so it has no catalog of its own to rebuild. Change its manifest with `lattice cp apply`.")
                             .asRuntimeException();
                 });
     }

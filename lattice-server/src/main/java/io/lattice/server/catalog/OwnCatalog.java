@@ -128,7 +128,7 @@ public final class OwnCatalog implements FollowedCatalog {
                 if (read(POLL_PAUSE).manifest().nodes().containsKey(nodeId)) {
                     return;
                 }
-                reason = "run \"lattice node add %s %s\"".formatted(nodeId, raftAddress);
+                reason = "run `lattice node add %s %s`".formatted(nodeId, raftAddress);
             } catch (StatusRuntimeException e) {
                 reason = "cannot read the catalog from the nodes in cluster.join: " + e.getStatus().getDescription();
             }

@@ -113,7 +113,7 @@ public final class RestoredCatalog {
                                                 before.getIdentities().getCertificatesList()));
                     } else if (!now.getIdentities().equals(before.getIdentities())) {
                         report.add(
-                                "the identities of tenant %1$s changed after the restored point, so it now has the certificates %2$s and the server names %3$s (change them with \"lattice tenant set %1$s\")"
+                                "the identities of tenant %1$s changed after the restored point, so it now has the certificates %2$s and the server names %3$s (change them with `lattice tenant set %1$s`)"
                                         .formatted(
                                                 name,
                                                 now.getIdentities().getCertificatesList(),
@@ -122,7 +122,7 @@ public final class RestoredCatalog {
                 });
         for (String name : LaterAccess.keepSuspensions(draft, newest.draft)) {
             report.add(
-                    "tenant %1$s was suspended after the restored point, and stays suspended until you run \"lattice tenant resume %1$s\""
+                    "tenant %1$s was suspended after the restored point, and stays suspended until you run `lattice tenant resume %1$s`"
                             .formatted(name));
         }
         return report;

@@ -34,7 +34,7 @@ final class RivalCopies {
     static StatusRuntimeException refusal(String nodeId) {
         return Status.FAILED_PRECONDITION
                 .withDescription(
-                        "lattice: the catalog of tenants in group g1 lacks changes that node %1$s has in its own copy. Resolve the conflict first with \"lattice catalog rebuild --from-node %1$s\"."
+                        "lattice: the catalog of tenants in group g1 lacks changes that node %1$s has in its own copy. Resolve the conflict first with `lattice catalog rebuild --from-node %1$s`."
                                 .formatted(nodeId))
                 .asRuntimeException();
     }

@@ -221,7 +221,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                         earlier ? ifEarlier : SavedAccess.Relation.DIVERGED,
                         olderDisks ? read.erasedTenants() : Map.of());
         LOG.warn(
-                "the backup has a newer catalog of tenants than this cluster, so the backup's administrators and certificate revocations apply. Check them with \"lattice cluster access\".");
+                "the backup has a newer catalog of tenants than this cluster, so the backup's administrators and certificate revocations apply. Check them with `lattice cluster access`.");
         manifest.bind(new Binding(access, saved, point, own.getRevision()));
     }
 

@@ -124,7 +124,7 @@ public final class SeenNames implements FormerNames {
                 .forEach(names::remove);
         if (!newOwners.containsAll(reused.keySet())) {
             LOG.warn(
-                    "the tenants {} are not served: they were removed and defined again with none of their former identities, so the existing data may belong to someone else. Run \"lattice status\" to see what to do.",
+                    "the tenants {} are not served: they were removed and defined again with none of their former identities, so the existing data may belong to someone else. Run `lattice status` to see what to do.",
                     reused.keySet());
         }
         newOwners = reused.keySet();

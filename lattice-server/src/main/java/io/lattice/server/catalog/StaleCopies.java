@@ -172,7 +172,7 @@ public final class StaleCopies implements AutoCloseable {
                     others.removeAll(told.keySet());
                     if (!others.equals(awaited.put(group, others)) && !others.isEmpty()) {
                         LOG.warn(
-                                "group {} serves no tenants until the groups {} respond, because they may have newer copies of its tenants. Run \"lattice status\" to see what to do.",
+                                "group {} serves no tenants until the groups {} respond, because they may have newer copies of its tenants. Run `lattice status` to see what to do.",
                                 group,
                                 others);
                     }

@@ -76,7 +76,7 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     /// Returns the error of a node that has no group to open.
     static IOException noPlace(LatticeConfig config, Manifest manifest) {
         return new IOException(
-                "the manifest has no place for node %s: it is a member of none of the groups %s. Check cluster.node_id, or add the node with \"lattice node add\"."
+                "the manifest has no place for node %s: it is a member of none of the groups %s. Check cluster.node_id, or add the node with `lattice node add`."
                         .formatted(
                                 config.cluster().nodeId(),
                                 new TreeSet<>(manifest.groups().keySet())));

@@ -131,7 +131,7 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
     private void requireSettledMember() throws IOException {
         if (etcd.changesMembers()) {
             throw new IOException(
-                    "etcd's log has a membership change that may not be committed. Start etcd again on all members, wait until \"etcdctl member list\" is correct, and then stop them.");
+                    "etcd's log has a membership change that may not be committed. Start etcd again on all members, wait until `etcdctl member list` is correct, and then stop them.");
         }
         EtcdMember self = etcd.self().orElse(null);
         if (self == null || self.name().isEmpty()) {

@@ -41,7 +41,7 @@ public record AccessEdits(Supplier<Tenants> tenants, NodeIdentities nodes, Strin
         if (!administers(caller, edited)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "this change would take the administrator rights away from your own certificate. First make one of its identities %s an administrator with \"lattice cluster close --admin\"."
+                    "this change would take the administrator rights away from your own certificate. First make one of its identities %s an administrator with `lattice cluster close --admin`."
                             .formatted(new TreeSet<>(caller.client().identities())));
         }
     }

@@ -179,7 +179,8 @@ public final class ClusterCatalog {
                                     .map(problem ->
                                             problem.toString()
                                                     .replace(ManifestDocuments.PREFIX, ""))
-                                    .collect(Collectors.joining("; ")));
+                                    .collect(Collectors.joining("; "))
+                                    .replace(".; ", "; "));
         };
     }
 
@@ -285,7 +286,7 @@ public final class ClusterCatalog {
             String cause = CharMatcher.is('.').trimTrailingFrom(String.valueOf(e.getStatus().getDescription()));
             // With UNAVAILABLE, the client would go on trying for minutes.
             throw Status.FAILED_PRECONDITION
-                    .withDescription("%s. %s needs a working majority in group %s. Check its members with \"lattice status\", and try again. If the majority is lost for good, see docs/lost-majority.md.".formatted(cause, operation, group))
+                    .withDescription("%s. %s needs a working majority in group %s. Check its members with `lattice status`, and try again. If the majority is lost for good, see docs/lost-majority.md.".formatted(cause, operation, group))
                     .withCause(e)
                     .asRuntimeException();
         }
@@ -383,7 +384,7 @@ public final class ClusterCatalog {
 
     /// Returns the error for a name that no tenant has. It may reveal another tenant's name, so it is only for administrators.
     public static StatusRuntimeException unknownTenant(String name, Collection<String> tenants) {
-        return unknown("tenant", name, tenants, "Run \"lattice tenant list\" to see the tenants");
+        return unknown("tenant", name, tenants, "Run `lattice tenant list` to see the tenants");
     }
 
     /// Returns the error for an unknown name, which ends with a similar name or else with a hint.

@@ -45,7 +45,7 @@ record ErasureBackup(
 
     /// Returns the warning for an erasure whose mark could not be written.
     static String unmarked(String tenant, @Nullable String cause) {
-        return "the erasure could not be recorded in the backup (%s), so \"lattice backup prune\" will not delete the data of %s until you repeat \"lattice tenant erase %2$s\" and it succeeds without this warning"
+        return "the erasure could not be recorded in the backup (%s), so `lattice backup prune` will not delete the data of %s until you repeat `lattice tenant erase %2$s` and it succeeds without this warning"
                 .formatted(cause, tenant);
     }
 

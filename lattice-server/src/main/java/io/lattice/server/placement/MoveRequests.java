@@ -97,7 +97,7 @@ public final class MoveRequests {
         if (!pending.isEmpty() && !pending.equals(target)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "tenant %1$s is already moving to group %2$s. Wait for the move, or cancel it with \"lattice tenant move %1$s --cancel\"."
+                    "tenant %1$s is already moving to group %2$s. Wait for the move, or cancel it with `lattice tenant move %1$s --cancel`."
                             .formatted(name, pending));
         }
         return pending.isEmpty() && !document.getGroup().equals(target);
@@ -118,7 +118,7 @@ public final class MoveRequests {
         if (state.getResidence().hasAdoption() || state.getResidence().getClosed()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "cannot move tenant %s: it is adopting an etcd cluster, or its adoption was cancelled. It can be moved after an adoption has been completed with \"lattice adopt finish\"."
+                    "cannot move tenant %s: it is adopting an etcd cluster, or its adoption was cancelled. It can be moved after an adoption has been completed with `lattice adopt finish`."
                             .formatted(name));
         }
         if (state.getResidence().getState() == Residence.State.ARRIVING

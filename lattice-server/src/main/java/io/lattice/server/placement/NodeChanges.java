@@ -114,7 +114,7 @@ public final class NodeChanges {
                                 && !(sameId && moved)) {
                             throw ClusterCatalog.refusal(
                                     Status.ALREADY_EXISTS,
-                                    "node %s is already registered at %s. A new node needs an id and an address of its own. To change a node's address, first run it only at the new address, and then repeat this command. For a member of group g1, use \"etcdctl member update\" instead."
+                                    "node %s is already registered at %s. A new node needs an id and an address of its own. To change a node's address, first run it only at the new address, and then repeat this command. For a member of group g1, use `etcdctl member update` instead."
                                             .formatted(node.nodeId(), node.raftAddress()));
                         }
                     }
@@ -231,7 +231,7 @@ public final class NodeChanges {
         if (document == null) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "this command cannot change the members of group %s. Use \"etcdctl member add\" and \"etcdctl member remove\"."
+                    "this command cannot change the members of group %s. Use `etcdctl member add` and `etcdctl member remove`."
                             .formatted(name));
         }
         return document;
@@ -300,7 +300,7 @@ public final class NodeChanges {
                         || !ids.stream().allMatch(group::hasNode))) {
             throw ClusterCatalog.refusal(
                     Status.ALREADY_EXISTS,
-                    "group %1$s already exists on other nodes. Choose another name, or change its nodes with \"lattice group set %1$s\"."
+                    "group %1$s already exists on other nodes. Choose another name, or change its nodes with `lattice group set %1$s`."
                             .formatted(name));
         }
         return group != null;

@@ -149,7 +149,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String 
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
                     to.isEmpty()
-                            ? "no running node can replace %s in group %s. Add one with \"lattice node add\", or make the group smaller with \"lattice group set\"."
+                            ? "no running node can replace %s in group %s. Add one with `lattice node add`, or make the group smaller with `lattice group set`."
                                     .formatted(id, name)
                             : "node %s cannot be the replacement in group %s. Pass --to a running node that is not in that group, is not being removed, and is below its limits.groups_max."
                                     .formatted(ClusterCatalog.quote(to), name));

@@ -115,7 +115,7 @@ public final class TenantCreation {
             if (!request.getKeepData()) {
                 throw ClusterCatalog.refusal(
                         Status.FAILED_PRECONDITION,
-                        "data of an earlier tenant %s still exists %s. Choose another name, pass --keep-data to give that data to the new tenant, or delete it first with \"lattice tenant erase %s\"."
+                        "data of an earlier tenant %s still exists %s. Choose another name, pass --keep-data to give that data to the new tenant, or delete it first with `lattice tenant erase %s`."
                                 .formatted(
                                         ClusterCatalog.quote(name),
                                         NameSurvey.describe(copies),
@@ -276,7 +276,7 @@ public final class TenantCreation {
         }
         throw ClusterCatalog.refusal(
                 Status.FAILED_PRECONDITION,
-                "nothing was changed: the data of tenant %1$s is missing from its group, and the backup %2$s. Restore the tenant as \"lattice tenant show %1$s\" advises, or pass --empty to start it without data."
+                "nothing was changed: the data of tenant %1$s is missing from its group, and the backup %2$s. Restore the tenant as `lattice tenant show %1$s` advises, or pass --empty to start it without data."
                         .formatted(name, backup));
     }
 
@@ -425,7 +425,7 @@ public final class TenantCreation {
     private static StatusRuntimeException inUse(String name) {
         return ClusterCatalog.refusal(
                 Status.ALREADY_EXISTS,
-                "tenant %s already exists. Choose another name, or change the existing tenant with \"lattice tenant set\" or \"lattice tenant move\"."
+                "tenant %s already exists. Choose another name, or change the existing tenant with `lattice tenant set` or `lattice tenant move`."
                         .formatted(ClusterCatalog.quote(name)));
     }
 }

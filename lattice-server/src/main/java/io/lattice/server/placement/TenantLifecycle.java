@@ -76,7 +76,7 @@ public final class TenantLifecycle {
         if (document.getErasing()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "tenant %1$s is being erased, and can no longer be changed. Complete the erasure with \"lattice tenant erase %1$s\"."
+                    "tenant %1$s is being erased, and can no longer be changed. Complete the erasure with `lattice tenant erase %1$s`."
                             .formatted(name));
         }
     }
@@ -283,7 +283,7 @@ public final class TenantLifecycle {
         if (TenantSettings.isActive(document)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "cannot erase the data of tenant %1$s while it is active. Suspend it first with \"lattice tenant suspend %1$s\"."
+                    "cannot erase the data of tenant %1$s while it is active. Suspend it first with `lattice tenant suspend %1$s`."
                             .formatted(name));
         }
         requireNotMoving(name, document);
@@ -300,7 +300,7 @@ public final class TenantLifecycle {
                             .formatted(
                                     name,
                                     done ? "has" : "may have",
-                                    done ? "\"lattice adopt finish\"" : "\"lattice adopt cancel\""));
+                                    done ? "`lattice adopt finish`" : "`lattice adopt cancel`"));
         }
     }
 
@@ -308,7 +308,7 @@ public final class TenantLifecycle {
         if (!document.getMoveTo().isEmpty()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "tenant %1$s is moving to group %2$s. Wait for the move, or cancel it with \"lattice tenant move %1$s --cancel\"."
+                    "tenant %1$s is moving to group %2$s. Wait for the move, or cancel it with `lattice tenant move %1$s --cancel`."
                             .formatted(name, document.getMoveTo()));
         }
     }

@@ -82,11 +82,11 @@ final class AdministratorsTest {
                 range(client);
                 defragment(client);
                 assertThatThrownBy(() -> defragment(client))
-                        .hasMessageContaining("allowed one a minute");
+                        .hasMessageContaining("less than a minute ago");
                 assertThatThrownBy(() ->
                                 MaintenanceGrpc.newBlockingStub(client)
                                         .moveLeader(MoveLeaderRequest.getDefaultInstance()))
-                        .hasMessageContaining("allowed a certificate in admin.identities");
+                        .hasMessageContaining("Use a client certificate that admin.identities lists");
             }
             Channel unlisted = connect("unlisted");
             assertThatThrownBy(() -> range(unlisted))

@@ -122,8 +122,8 @@ final class HeavyWritesTest {
                 TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(128, delete)).build();
 
         assertThatThrownBy(() -> client.txn(txn))
-                .hasMessageMatching("INVALID_ARGUMENT: .* found at least \\d+ .*")
-                .hasMessageContaining("allowed 400000 (limits.txn_work)");
+                .hasMessageMatching("INVALID_ARGUMENT: .* needs at least \\d+ .*")
+                .hasMessageContaining("the limit is 400000 (limits.txn_work)");
 
         assertThat(client.deleteRange(all.setPrevKv(true).build()).getPrevKvsCount())
                 .isEqualTo(KEYS);

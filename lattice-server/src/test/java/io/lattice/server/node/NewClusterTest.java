@@ -60,7 +60,7 @@ class NewClusterTest {
         try {
             assertThatThrownBy(() -> NewCluster.beforeStart(config(1), true))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("--force-new-cluster: found [n2] running");
+                    .hasMessageContaining("--force-new-cluster while other members are running with the cluster's data: [n2]");
         } finally {
             other.stop();
         }

@@ -276,7 +276,7 @@ final class TenantLimitsTest {
             last = outcome(() -> grant(tenant));
         } while (last.isOk());
 
-        assertRefused(last, "allowed 20 (tenants.tenant.leases.leases_max)");
+        assertRefused(last, "its limit of 20 (set by tenants.tenant.leases.leases_max)");
         assertRefused(
                 outcome(() -> LockGrpc.newBlockingStub(tenant).lock(lock("a"))), "leases_max");
         var leases =
@@ -303,7 +303,7 @@ final class TenantLimitsTest {
 
         assertThat(second.next().getCancelReason())
                 .contains(
-                        "would have 4 watchers; allowed 3 (tenants.tenant.watchers.watchers_max)");
+                        "would have 4 watchers, which exceeds its limit of 3 (set by tenants.tenant.watchers.watchers_max)");
         firstRequests.onNext(
                 WatchRequest.newBuilder()
                         .setCancelRequest(WatchCancelRequest.getDefaultInstance())
@@ -542,7 +542,7 @@ final class TenantLimitsTest {
         assertRefused(outcome(() -> addUser(tenant, "more")), key);
         assertRefused(outcome(() -> permit(tenant, large, "k")), key);
         assertThatThrownBy(() -> addRole(tenant, "r".repeat(32_769)))
-                .hasMessageContaining("allowed are 32768");
+                .hasMessageContaining("the limit is 32768");
         AuthGrpc.newBlockingStub(tenant)
                 .roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(large).build());
         addUser(tenant, "more");
