@@ -41,19 +41,19 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
     /// administrator, or null if it may make the call.
     @Nullable Status refusal(Client client, Tenant tenant, Tenants tenants) {
         Tenant usual = tenants.defaultTenant();
-        String allowed;
+        String advice;
         if (!identities.isEmpty()) {
-            allowed = "a certificate in admin.identities";
+            advice = "Use a client certificate that admin.identities lists.";
         } else if (client.kind() != Client.Kind.INSECURE
                 && !tenants.access().administrators().isEmpty()) {
-            allowed = "a certificate that `lattice cluster close` has named";
+            advice = "Use the certificate of an administrator that was named with `lattice cluster close --admin`.";
         } else if (tenants.count() == 1 || (usual != null && usual.name().equals(tenant.name()))) {
             return null;
         } else {
-            allowed = "a client of the default tenant, unless admin.identities is set";
+            advice = "Connect as a client of the default tenant, or list your certificate in admin.identities.";
         }
         return Status.PERMISSION_DENIED.withDescription(
-                "lattice: this call concerns all tenants: found a client of the tenant \"%s\"; allowed %s"
-                        .formatted(tenant.name(), allowed));
+                "lattice: this call concerns all tenants, and this client of tenant \"%s\" is not an administrator. %s"
+                        .formatted(tenant.name(), advice));
     }
 }

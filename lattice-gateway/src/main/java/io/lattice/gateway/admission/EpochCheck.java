@@ -56,9 +56,9 @@ public final class EpochCheck {
         } catch (IllegalArgumentException e) {
             return Status.INVALID_ARGUMENT
                     .withDescription(
-                            "lattice: metadata lattice-routing-epoch: found \""
+                            "lattice: invalid value \""
                                     + named
-                                    + "\"; allowed a number, 1 or more")
+                                    + "\" for the metadata lattice-routing-epoch: expected a number, 1 or more")
                     .withCause(e)
                     .asRuntimeException();
         }

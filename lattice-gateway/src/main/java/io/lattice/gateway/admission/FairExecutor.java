@@ -92,7 +92,7 @@ public final class FairExecutor {
             boolean worker;
             synchronized (FairExecutor.this) {
                 if (waiting >= waitingMax && tasks.size() >= RESERVED) {
-                    throw new RejectedExecutionException("too many tasks wait");
+                    throw new RejectedExecutionException("too many tasks are waiting");
                 }
                 tasks.addLast(task);
                 waiting++;

@@ -45,7 +45,7 @@ final class MaintenanceCalls {
                 && call.rank(now) == Administration.Rank.CLIENT
                 && defragmented.putIfAbsent(tenant, true) != null) {
             return Status.RESOURCE_EXHAUSTED.withDescription(
-                    "lattice: found a second Defragment of the tenant \"%s\" within a minute; allowed one a minute on each node, except for administrators"
+                    "lattice: tenant \"%s\" already requested a defragmentation on this node less than a minute ago. Wait a minute and try again. Administrators have no such limit."
                             .formatted(tenant));
         }
         return null;

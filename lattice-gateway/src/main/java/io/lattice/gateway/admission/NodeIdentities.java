@@ -109,7 +109,7 @@ public final class NodeIdentities {
             if ((!now.listing(identity).isEmpty() || now.revokes(Set.of(identity)))
                     && !(ofHost && contains(identity))) {
                 refused.set(true);
-                return "found a certificate with the identity %s, which a tenant lists or which is revoked; allowed a node's"
+                return "the certificate with the identity %s cannot be used on the Raft port, because that identity is listed for a tenant or has been revoked. Use a node's certificate."
                         .formatted(identity);
             }
         }
@@ -122,7 +122,7 @@ public final class NodeIdentities {
             return null;
         }
         refused.set(true);
-        return "found a certificate that is valid for no node's address in a closed cluster; allowed a node's, once `lattice node add` or `etcdctl member add` has added the node, or one that admin.identities names";
+        return "the cluster is closed, and the caller's certificate is not valid for the address of any of its nodes. Add the node first with `lattice node add` or `etcdctl member add`, or use a certificate that admin.identities lists.";
     }
 
     /// A first group that has lost its catalog must hear the surviving nodes, although its configuration closes it.

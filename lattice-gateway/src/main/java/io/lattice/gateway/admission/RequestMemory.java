@@ -131,13 +131,12 @@ public final class RequestMemory extends ServerTransportFilter {
         }
     }
 
-    private static Status refusal(long found, long allowed) {
+    private static Status refusal(long bytes, long limit) {
         return Status.RESOURCE_EXHAUSTED.withDescription(
                 String.format(
                         Locale.ROOT,
-                        "lattice: too many requests in flight: found %d bytes for this tenant,"
-                                + " allowed %d (its share of a quarter of the heap)",
-                        found,
-                        allowed));
+                        "lattice: too many requests in flight: this tenant's requests would take %d bytes of memory, but its limit is %d (its share of a quarter of the heap). Try again with fewer or smaller requests at a time.",
+                        bytes,
+                        limit));
     }
 }

@@ -87,13 +87,13 @@ public final class Share {
     ///     lower, and would name the wrong limit
     public Status refusalOf(long wanted) {
         Capacity.Bound bound = own;
-        String allowed =
+        String limit =
                 bound != null && wanted > bound.value()
-                        ? "%d (%s)".formatted(bound.value(), bound.key())
-                        : "its share of the node's %d (%s)"
+                        ? "its limit of %d (set by %s)".formatted(bound.value(), bound.key())
+                        : "its share of the node's limit of %d (set by %s)"
                                 .formatted(pool.bound().value(), pool.bound().key());
         return Status.RESOURCE_EXHAUSTED.withDescription(
-                "lattice: too many requests: the tenant would have %d %s; allowed %s"
-                        .formatted(wanted, pool.limit().unit(), allowed));
+                "lattice: too many requests: the tenant would have %d %s, which exceeds %s"
+                        .formatted(wanted, pool.limit().unit(), limit));
     }
 }

@@ -328,7 +328,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                 QuotaFailure.Violation.newBuilder()
                         .setSubject("tenant:" + tenant.name())
                         .setDescription(
-                                "allowed %d requests (qps_limit) and %d bytes (bytes_limit) a second; 0 is unlimited"
+                                "the tenant is limited to %d requests (qps_limit) and %d bytes (bytes_limit) per second, where 0 means unlimited"
                                         .formatted(
                                                 tenant.quota().requestsPerSecond(),
                                                 tenant.quota().bytesPerSecond()));

@@ -293,7 +293,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         return bytes <= NAME_BYTES_MAX
                 ? null
                 : Status.INVALID_ARGUMENT.withDescription(
-                        "lattice: found a user name of %d bytes; allowed are %d"
+                        "lattice: the user name is too long: it has %d bytes, and the limit is %d"
                                 .formatted(bytes, NAME_BYTES_MAX));
     }
 
@@ -381,7 +381,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             new Reply<>(observer)
                     .fail(
                             Status.INVALID_ARGUMENT.withDescription(
-                                    "lattice: found a role name of %d bytes; allowed are %d"
+                                    "lattice: the role name is too long: it has %d bytes, and the limit is %d"
                                             .formatted(bytes, ROLE_NAME_BYTES_MAX)));
             return;
         }

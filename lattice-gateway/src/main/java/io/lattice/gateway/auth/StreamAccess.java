@@ -31,7 +31,7 @@ public final class StreamAccess {
 
     private static final Status CHANGED =
             Status.UNAVAILABLE.withDescription(
-                    "lattice: the permissions of the stream's user have changed: open it again");
+                    "lattice: the permissions of the stream's user have changed. Open the stream again.");
 
     private final Supplier<AuthState> auth;
     private final Caller caller;

@@ -142,14 +142,12 @@ public final class CorruptionCheck implements AutoCloseable {
                 if (System.nanoTime() - reportedNanos >= REPORT_NANOS) {
                     reportedNanos = System.nanoTime();
                     LOG.error(
-                            "group {} isn't served by this node: {}. If the others are right, stop"
-                                    + " it and empty its data and log directories: it rejoins with"
-                                    + " their copy",
+                            "this node does not serve group {}: {}. If the other members have the correct data, stop this node, empty its data and log directories, and start it again to get their copy. See docs/replace-a-disk.md.",
                             groupName,
                             difference);
                 }
             } catch (ExecutionException | RejectedExecutionException e) {
-                LOG.warn("group {} can't be compared yet, it is tried again", groupName, e);
+                LOG.warn("this node's data of group {} can't be compared with the other members' yet; retrying", groupName, e);
                 giveUpLeadershipIfDamaged(e);
             }
             Thread.sleep(RETRY);
@@ -176,7 +174,7 @@ public final class CorruptionCheck implements AutoCloseable {
                     return null;
                 }
                 if (!votes.agree() && !votes.isRight(self)) {
-                    return "its data of tenant %s differs from that of other members"
+                    return "its data for tenant %s differs from the other members'"
                             .formatted(tenant.name());
                 }
                 sampled |= part instanceof DataPart.Keys && found.rest() instanceof DataPart.Keys;
@@ -204,7 +202,7 @@ public final class CorruptionCheck implements AutoCloseable {
                             "not comparing: a snapshot is being installed, or the node is stopping",
                             e);
                 } else {
-                    LOG.warn("tenant {} can't be compared, it is tried again", tenant.name(), e);
+                    LOG.warn("corruption check: the members' data of tenant {} can't be compared; retrying later", tenant.name(), e);
                     giveUpLeadershipIfDamaged(e);
                 }
             }
@@ -214,7 +212,7 @@ public final class CorruptionCheck implements AutoCloseable {
     /// Gives up leadership if this node cannot read its own data, so that another node checks it.
     private void giveUpLeadershipIfDamaged(Exception failure) {
         if (failure.getCause() instanceof DamagedStoreException && group.view().isReadyLeader()) {
-            LOG.error("group {}: this node's data is damaged, another is to lead", groupName);
+            LOG.error("group {}: this node's data is damaged, so it is handing leadership to another member", groupName);
             group.giveUpLeadership();
         }
     }
@@ -253,14 +251,13 @@ public final class CorruptionCheck implements AutoCloseable {
         Set<String> odd = votes.odd();
         if (odd.isEmpty()) {
             LOG.error(
-                    "the members store different data of tenant {}, and no majority has the same:"
-                            + " {}",
+                    "the members have different data for tenant {}, and no majority agrees (hashes: {}). Raising the CORRUPT alarm, which stops writes. Save a snapshot from each member before you change anything, and see LatticeMemberCorrupt in docs/troubleshooting.md.",
                     tenant.name(),
                     votes.hashes());
             raise(tenant, 0);
         }
         for (String member : odd) {
-            LOG.error("the data of tenant {} on {} is corrupt", tenant.name(), member);
+            LOG.error("the data of tenant {} on {} is corrupt: it differs from the majority's. Raising the CORRUPT alarm, which stops writes. Replace that member's data before you disarm the alarm: see LatticeMemberCorrupt in docs/troubleshooting.md.", tenant.name(), member);
             raise(tenant, MemberIds.of(group, member));
         }
         if (odd.contains(group.view().raftId())) {
@@ -288,7 +285,7 @@ public final class CorruptionCheck implements AutoCloseable {
                             @Override
                             public void failed(ProposalFailure failure) {
                                 LOG.warn(
-                                        "an alarm was not raised, the next round tries again: {}",
+                                        "could not raise the CORRUPT alarm, and will retry at the next corruption check: {}",
                                         failure);
                             }
                         });

@@ -112,7 +112,7 @@ final class MemberHashes implements DataHasher {
             var _ =
                     CompletableFuture.supplyAsync(() -> answer(request), lane)
                             .exceptionally(e -> {
-                                LOG.warn("data can't be hashed", e);
+                                LOG.warn("corruption check: this node's data can't be hashed", e);
                                 return UNKNOWN;
                             })
                             .thenAccept(callback);
@@ -163,7 +163,7 @@ final class MemberHashes implements DataHasher {
                     MORE_MAX * RECORDS_MAX,
                     MORE_MAX * BYTES_MAX);
         } catch (DamagedStoreException e) {
-            LOG.error("data that can't be read is hashed to {}", OF_DAMAGE, e);
+            LOG.error("corruption check: this node's store is damaged and cannot be read, so it reports the placeholder hash {}. See LatticeStoreDamaged in docs/troubleshooting.md.", OF_DAMAGE, e);
             return OptionalInt.of(OF_DAMAGE);
         }
     }

@@ -60,7 +60,7 @@ public final class GroupHandlers {
         if (featureLevel < needed) {
             throw Status.UNAVAILABLE
                     .withDescription(
-                            "lattice: found group %s at feature level %d; allowed %d, which it reaches soon after all its members run this version without upgrade.held_level"
+                            "lattice: group %s is at feature level %d, but this operation needs level %d. Upgrade all its members to this version, and remove upgrade.held_level if it is set. The level then rises by itself shortly afterwards."
                                     .formatted(group, featureLevel, needed))
                     .asRuntimeException();
         }
@@ -70,7 +70,7 @@ public final class GroupHandlers {
         if (request.getStep().getStepCase() == ResidenceStep.StepCase.STEP_NOT_SET) {
             // Every replica would stop at such an entry.
             throw Status.INVALID_ARGUMENT
-                    .withDescription("lattice: found a step of an unknown kind")
+                    .withDescription("lattice: the request has a kind of step that this node does not know. Check that the caller and this node run the same version.")
                     .asRuntimeException();
         }
         String name = request.getGroup();

@@ -48,7 +48,7 @@ record Endpoints(
     private static final HttpReply FORBIDDEN =
             HttpReply.text(
                     HttpResponseStatus.FORBIDDEN,
-                    "lattice: the metrics concern all tenants: found a client that is no administrator; allowed an administrator, or the address in telemetry.metrics_bind\n");
+                    "lattice: only an administrator may read the metrics on the client port, because they cover all tenants. Use an administrator's certificate, or read them at the address in telemetry.metrics_bind.\n");
 
     private static final HttpReply FAILED =
             HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
@@ -91,7 +91,7 @@ record Endpoints(
                 ? null
                 : HttpReply.text(
                         HttpResponseStatus.MISDIRECTED_REQUEST,
-                        "found the host \"%s\"; allowed are those of listeners.grpc.allowed_hosts (--host-whitelist), or any over TLS\n"
+                        "the host \"%s\" in the request is not allowed without TLS. Add it to listeners.grpc.allowed_hosts (--host-whitelist), or connect over TLS.\n"
                                 .formatted(host));
     }
 

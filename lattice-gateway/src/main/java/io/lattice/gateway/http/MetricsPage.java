@@ -85,7 +85,7 @@ final class MetricsPage {
         try {
             return HttpReply.of(HttpResponseStatus.OK, PROMETHEUS_TEXT, text.get());
         } catch (RuntimeException e) {
-            LOG.warn("the metrics can't be shown", e);
+            LOG.warn("could not produce the /metrics page", e);
             return HttpReply.text(
                     HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
         }

@@ -48,7 +48,7 @@ final class WebSocketStream extends TakenConnection {
     static final HttpReply FOREIGN =
             HttpReply.text(
                     HttpResponseStatus.FORBIDDEN,
-                    "a page of another origin can't use the certificate of its reader\n");
+                    "cross-origin WebSocket requests are refused over TLS, because the page could use the browser's client certificate. Send no Origin header, or one that matches the Host header.\n");
 
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketStream.class);
 

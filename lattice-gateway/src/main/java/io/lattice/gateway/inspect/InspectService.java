@@ -155,7 +155,7 @@ public final class InspectService {
 
     private static int check(HistoryRequest request) {
         if (request.getKey().isEmpty()) {
-            throw invalid("key: found nothing; allowed a key");
+            throw invalid("the field key must not be empty");
         }
         checkRevisions(request.getRevision(), request.getFrom());
         return limit(request.getLimit());
@@ -177,10 +177,10 @@ public final class InspectService {
 
     private static void checkRevisions(long revision, ScanPosition from) {
         if (revision < 0) {
-            throw invalid("revision: found %d; allowed 0 or more".formatted(revision));
+            throw invalid("invalid value %d for revision: expected 0 or more".formatted(revision));
         }
         if (from.getSnapshot() < 0 || from.getRevision() < 0 || from.getSub() < 0) {
-            throw invalid("from: found a negative number; allowed the field next of a response");
+            throw invalid("the field from contains a negative number. Set it to the field next of the previous response.");
         }
     }
 
@@ -189,10 +189,10 @@ public final class InspectService {
         return limit;
     }
 
-    private static void within(String field, int found, int min, int max, String unit) {
-        if (found < min || found > max) {
+    private static void within(String field, int value, int min, int max, String unit) {
+        if (value < min || value > max) {
             throw invalid(
-                    "%s: found %d%s; allowed %d to %d".formatted(field, found, unit, min, max));
+                    "invalid value for %s: %d%s is not in the range %d to %d".formatted(field, value, unit, min, max));
         }
     }
 

@@ -67,7 +67,7 @@ public final class ViewExchange {
                 || !(viewer.isAdministrator() || (group != null && group.hasNode(node)))) {
             throw Status.NOT_FOUND
                     .withDescription(
-                            "lattice: found an unknown node in the header lattice-node; allowed one that the caller's status lists")
+                            "lattice: the header lattice-node names an unknown node. Name one of the nodes that `lattice status` shows you.")
                     .asRuntimeException();
         }
         request.setTenant(viewer.tenant().name()).setRank(viewer.rank().name());
@@ -77,7 +77,7 @@ public final class ViewExchange {
                         .get(target);
         if (reply == null) {
             throw Status.UNAVAILABLE
-                    .withDescription("lattice: it has not responded on its Raft port")
+                    .withDescription("lattice: the requested node did not respond on its Raft port")
                     .asRuntimeException();
         }
         return reply;

@@ -200,7 +200,7 @@ final class JsonRequestParser {
 
     private void expect(JsonToken token, String what) throws IOException {
         if (in.peek() != token) {
-            throw new InvalidProtocolBufferException("expected " + what + ", found " + in.peek());
+            throw new InvalidProtocolBufferException("expected " + what + ", but got " + in.peek());
         }
     }
 

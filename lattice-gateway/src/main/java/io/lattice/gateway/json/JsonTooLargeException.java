@@ -9,9 +9,9 @@ public final class JsonTooLargeException extends InvalidProtocolBufferException 
     private static final long serialVersionUID = 1;
 
     /// @param what the things that were counted, in the plural
-    JsonTooLargeException(long allowed, String what) {
+    JsonTooLargeException(long limit, String what) {
         super(
-                "lattice: request is too large: found more than the allowed %d %s (limits.request_bytes)"
-                        .formatted(allowed, what));
+                "lattice: request is too large: the JSON has more than %d %s. Send a smaller request, or raise limits.request_bytes."
+                        .formatted(limit, what));
     }
 }

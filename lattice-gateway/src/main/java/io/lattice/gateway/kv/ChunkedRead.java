@@ -145,7 +145,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
 
     @Override
     public void overdue() {
-        cutOff = Status.RESOURCE_EXHAUSTED.withDescription("lattice: the client takes no answer");
+        cutOff = Status.RESOURCE_EXHAUSTED.withDescription("lattice: the call was ended because the client did not read the response in time");
         wake();
     }
 

@@ -28,7 +28,7 @@ final class LeaseCuts {
         Count.LEASES_CUT.increment();
         if (takeWarning()) {
             LOG.warn(
-                    "a lease of the tenant {} asks for {} s and gets the maximum of {} s, so its keys may vanish early: see lease_ttl_max_ms and `lattice tenant set --lease-ttl-max`; lattice_lease_ttl_cuts_total counts all cuts",
+                    "a client of tenant {} asked for a lease TTL of {} s but got the maximum of {} s, so its keys may expire earlier than it expects. To allow longer leases, raise lease_ttl_max_ms or run `lattice tenant set NAME --lease-ttl-max`. The metric lattice_lease_ttl_cuts_total counts all shortened leases.",
                     tenant,
                     askedSeconds,
                     grantedSeconds);

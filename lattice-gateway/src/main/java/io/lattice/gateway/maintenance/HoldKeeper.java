@@ -89,7 +89,7 @@ public final class HoldKeeper {
         long now = System.nanoTime();
         Long overQuota = hold.overQuotaNanos;
         if (now - hold.sinceNanos >= holdMax.toNanos()) {
-            giveUp(tenant, hold, "it has not moved for backup.hold_max");
+            giveUp(tenant, hold, "the backup made no progress for the time in backup.hold_max");
         } else if (!space.isOver(tenant.keyspace())) {
             hold.overQuotaNanos = null;
         } else if (overQuota == null) {
@@ -119,7 +119,7 @@ public final class HoldKeeper {
                                                 : null)
                         .thenRun(() ->
                                 LOG.warn(
-                                        "the backup of tenant {} has a gap after revision {}: the history was released because {}",
+                                        "the backup of tenant {} has a gap after revision {}: changes that are not backed up yet are no longer protected from compaction, because {}. Check the backup with `lattice backup status`.",
                                         tenant.name(),
                                         hold.revision,
                                         reason));

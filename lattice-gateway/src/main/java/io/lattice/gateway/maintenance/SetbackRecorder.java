@@ -63,7 +63,7 @@ public final class SetbackRecorder {
         long marked = group.keyspace(tenant.keyspace()).markedSecond();
         long first = firstSecondInDoubt(tenant, now);
         LOG.warn(
-                "tenant {} has a change dated {}, which is ahead of this node's clock: until then, restores and undo need a revision instead of a time",
+                "tenant {} has a change dated {}, which is ahead of this node's clock. Check the clocks of the nodes. To restore or undo to a point in the affected period, which ends at that time, give a revision instead of a time.",
                 tenant.name(),
                 Instant.ofEpochSecond(marked));
         return Proposals.changeMark(

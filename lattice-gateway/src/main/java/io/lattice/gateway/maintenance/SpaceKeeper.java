@@ -177,7 +177,7 @@ public final class SpaceKeeper implements AutoCloseable {
                 && (space.alarmRevision == Space.NONE
                         || (reclaimed && space.alarmRevision != state.revision()))) {
             LOG.warn(
-                    "tenant {} stores more than its {} bytes: its writes are refused",
+                    "tenant {} exceeds its storage quota of {} bytes, so its writes are refused with the NOSPACE alarm. Free space or raise the quota, and then disarm the alarm: see docs/free-space.md.",
                     space.tenant.name(),
                     space.tenant.quota().storedBytes());
             propose(space, AlarmAction.ACTIVATE, memberId.getAsLong(), () -> {});
@@ -325,7 +325,7 @@ public final class SpaceKeeper implements AutoCloseable {
         if (!space.lacksRoom) {
             space.lacksRoom = true;
             LOG.warn(
-                    "the space of tenant {} cannot be reclaimed: {}",
+                    "cannot reclaim the disk space of deleted data of tenant {}: {}",
                     space.tenant.name(),
                     cause.getMessage());
         }
@@ -336,7 +336,7 @@ public final class SpaceKeeper implements AutoCloseable {
         if (stored > RECOVERED * space.tenant.quota().storedBytes()) {
             return;
         }
-        LOG.info("tenant {} stores {} bytes: its writes go on", space.tenant.name(), stored);
+        LOG.info("tenant {} now stores {} bytes, so its writes are accepted again", space.tenant.name(), stored);
         for (AlarmMember alarm : alarms) {
             propose(space, AlarmAction.DEACTIVATE, alarm.getMemberID(), () -> {});
         }

@@ -75,7 +75,7 @@ public final class SpaceReclaimer {
                 .handle((_, failure) -> {
                     if (failure != null) {
                         LOG.info(
-                                "some space stays in use, since nothing is applied: {}",
+                                "some disk space was not reclaimed, because no log entry could be applied: {}",
                                 failure.getMessage());
                     }
                     return failure == null;

@@ -181,7 +181,7 @@ public final class CheckedRequests {
             int elementsMax = Math.min(messageBytesMax / BYTES_PER_ELEMENT, ELEMENTS_MAX);
             if (elements > elementsMax) {
                 return tooLarge(
-                        "lattice: request is too large: found %d elements, allowed %d (limits.request_bytes)"
+                        "lattice: request is too large: it has %d nested messages and list elements, and the limit is %d. Send a smaller request, or raise limits.request_bytes."
                                 .formatted(elements, elementsMax),
                         encoded.length);
             }

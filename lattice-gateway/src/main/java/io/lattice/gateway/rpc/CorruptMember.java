@@ -35,7 +35,7 @@ public final class CorruptMember implements ServerInterceptor {
 
     private static final Status CORRUPT =
             Status.UNAVAILABLE.withDescription(
-                    "lattice: the alarm CORRUPT stands for this member: ask another one");
+                    "lattice: this member has the CORRUPT alarm, so it does not serve reads. Use another endpoint.");
 
     private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
 

@@ -33,7 +33,7 @@ public final class ErrorMapper {
     /// The status of a call that a member cannot serve because a file of its store is damaged.
     public static final Status DAMAGED =
             Status.UNAVAILABLE.withDescription(
-                    "lattice: the store of this member is damaged: ask another one");
+                    "lattice: the store of this member is damaged. Use another endpoint.");
 
     private ErrorMapper() {}
 
@@ -53,9 +53,7 @@ public final class ErrorMapper {
                                     + " failure");
             case NOT_ON_ALL_VOTERS ->
                     Status.UNAVAILABLE.withDescription(
-                            "lattice: request timed out: the write is on a majority of the voters"
-                                    + " and in force, but a voter lacks it, and durability is"
-                                    + " \"sync\"");
+                            "lattice: request timed out: the write is committed on a majority and has taken effect, but durability \"sync\" waits for all voting members, and one does not have it yet. Check the members with `lattice status`.");
             case TOO_MANY_REQUESTS ->
                     Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
             case FENCED -> status(Refusal.FENCED);

@@ -169,9 +169,7 @@ final class HeavyWrites {
         return Status.INVALID_ARGUMENT.withDescription(
                 String.format(
                         Locale.ROOT,
-                        "lattice: request is too much work to apply: found at least %d units (keys"
-                                + " scanned, KiB read), allowed %d (limits.txn_work); split it or"
-                                + " narrow its ranges",
+                        "lattice: request is too much work to apply: it needs at least %d units (keys scanned and KiB read), and the limit is %d (limits.txn_work). Split the request, or narrow its key ranges.",
                         units,
                         limits.writeMax()));
     }
@@ -180,9 +178,7 @@ final class HeavyWrites {
         return Status.RESOURCE_EXHAUSTED.withDescription(
                 String.format(
                         Locale.ROOT,
-                        "lattice: too many large writes: this one has %d units of work and would"
-                                + " wait over %d s, allowed %d units per second"
-                                + " (limits.txn_work_per_second)",
+                        "lattice: too many large writes: this one needs %d units of work, and would wait more than %d s at the limit of %d units per second. Try again later, or raise limits.txn_work_per_second.",
                         units,
                         PAUSE_MAX.toSeconds(),
                         perSecond));

@@ -39,7 +39,7 @@ record LargeCommands(GroupHandle group) {
 
     static Status refusal(Command command) {
         return Status.FAILED_PRECONDITION.withDescription(
-                "lattice: request is too large: found %d bytes, allowed %d until every member has started with a version that accepts more"
+                "lattice: request is too large: it has %d bytes, and the limit is %d until every member runs a version that accepts more. Finish upgrading the members, or send a smaller request."
                         .formatted(
                                 command.getSerializedSize(), FeatureLevel.SMALL_COMMAND_BYTES_MAX));
     }

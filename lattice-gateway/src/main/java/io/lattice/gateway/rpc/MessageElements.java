@@ -42,7 +42,7 @@ final class MessageElements {
             } else {
                 elements += field != null && field.isRepeated() ? 1 : 0;
                 if (!in.skipField(tag)) {
-                    throw new InvalidProtocolBufferException("a group ends that has not begun");
+                    throw new InvalidProtocolBufferException("a protobuf end-group tag has no matching start-group tag");
                 }
             }
         }

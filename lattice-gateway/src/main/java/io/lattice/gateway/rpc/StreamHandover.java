@@ -15,7 +15,7 @@ public final class StreamHandover extends Exception {
     /// Ends a stream that cannot be continued.
     public static final Status INTERRUPTED =
             Status.UNAVAILABLE.withDescription(
-                    "lattice: the member that served this stream is sick");
+                    "lattice: the member that served this stream is sick (unhealthy), and the stream cannot be continued. Open the stream again.");
 
     /// The metadata in which the next service gets the [#state].
     public static final Metadata.Key<String> STATE =

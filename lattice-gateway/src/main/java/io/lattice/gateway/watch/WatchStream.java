@@ -177,7 +177,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     /// the client would otherwise see the error only after the unread data.
     private void dropUntaken() {
         if (!ended && untaken.isHeld()) {
-            end(Status.UNAVAILABLE.withDescription("lattice: the client takes no events"));
+            end(Status.UNAVAILABLE.withDescription("lattice: the watch stream was closed because the client did not read its events in time"));
             control.reset(true);
         }
     }
@@ -482,7 +482,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         }
         end(
                 Status.UNAVAILABLE.withDescription(
-                        "lattice: the watch stream had no watcher for "
+                        "lattice: the idle watch stream was closed because it had no watcher for "
                                 + TimeUnit.NANOSECONDS.toMillis(timeout)
                                 + " ms"));
     }

@@ -46,7 +46,7 @@ class PoolTest {
         assertThat(takeAll(pool.of(2))).isEqualTo(10);
         assertThat(pool.of(2).takeOrRefuse(1).getDescription())
                 .endsWith(
-                        "would have 36 leases; allowed its share of the node's 100 (limits.leases_max)");
+                        "would have 36 leases, which exceeds its share of the node's limit of 100 (set by limits.leases_max)");
     }
 
     @Test
@@ -89,7 +89,7 @@ class PoolTest {
 
         assertThat(takeAll(pool.of(1))).isEqualTo(5);
         assertThat(takeAll(pool.of(2))).isEqualTo(7);
-        assertThat(pool.of(1).takeOrRefuse(1).getDescription()).endsWith("5 (tenants.leases_max)");
+        assertThat(pool.of(1).takeOrRefuse(1).getDescription()).endsWith("5 (set by tenants.leases_max)");
     }
 
     @Test

@@ -60,7 +60,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
                 .links()
                 .find(request.getAdoption())
                 .flatMap(link -> link.proven().mark(request.getLineage()))
-                .orElseThrow(() -> refusal("no proven connection to etcd responds"));
+                .orElseThrow(() -> refusal("this node has no verified connection to etcd that responds"));
     }
 
     private HostedTenant current(String name, Deadline deadline) throws InterruptedException {
@@ -83,21 +83,23 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         Adoption adoption = state.residence().getAdoption();
         if (state.hasSwitched() || (state.isSwitching() && !adoption.getReport().getStopped())) {
             throw refusal(
-                    "found the tenant %s, which %s; allowed one that only follows etcd"
+                    "cannot cancel the adoption: tenant %s %s"
                             .formatted(
                                     request.getTenant(),
-                                    state.hasSwitched() ? "has switched" : "is switching"));
+                                    state.hasSwitched()
+                                            ? "has already switched from etcd to Lattice. To complete the adoption, run `lattice adopt finish`."
+                                            : "is switching from etcd to Lattice. Check the result with `lattice adopt status`."));
         }
         if (state.isFollowing() && !request.getForce()) {
             if (AdoptionVerdict.hasClients(adoption)) {
                 throw refusal(
-                        "nothing was changed: clients have used the copy in the last %d s, and would lose their store. Point them back to etcd, or add --force"
+                        "nothing was changed: clients have used the copy of etcd in the last %d s, and cancelling would delete it. Point them back to etcd first, or add --force."
                                 .formatted(AdoptionVerdict.RELAYED_SECONDS));
             }
             if (adoption.getAbortedFencesCount() > 0) {
                 withSource(
                         adoption,
-                        "the fence of an aborted switch may remain",
+                        "etcd may still have the CORRUPT alarm with which an aborted switch stopped its writes",
                         member -> SourceFence.liftAborted(member, adoption));
             }
             requireSaved(tenant, deadline);
@@ -112,7 +114,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             throws InterruptedException {
         if (request.getFence() == 0) {
             throw Status.INVALID_ARGUMENT
-                    .withDescription("lattice: found the fence 0; allowed any other number")
+                    .withDescription("lattice: invalid value 0 for fence: expected any other number")
                     .asRuntimeException();
         }
         HostedTenant tenant = current(request.getTenant(), deadline);
@@ -126,19 +128,19 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         if (status.getState() == AdoptionStatus.State.NONE
                 || status.getState() == AdoptionStatus.State.CANCELLING) {
             throw refusal(
-                    "found the tenant %s, which follows no etcd; allowed one that does"
+                    "cannot switch: tenant %s is not following an etcd cluster. Run `lattice adopt start` first."
                             .formatted(request.getTenant()));
         }
         if (!status.getVerified()) {
             throw refusal(
                     "nothing was changed: "
                             + (status.getProblem().isEmpty()
-                                    ? "the copy is waiting for " + status.getWaitingFor()
+                                    ? "the copy of etcd is not verified yet, and is waiting for " + status.getWaitingFor()
                                     : status.getProblem()));
         }
         if (!status.getSwitchable() && !request.getForce()) {
             throw refusal(
-                    "nothing was changed: %s. If you know that no client uses etcd directly, add --force"
+                    "nothing was changed: %s. If you know that no client uses etcd directly, add --force."
                             .formatted(status.getBypass()));
         }
         AdoptedTenant.of(tenant, adoption.getId())
@@ -163,7 +165,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         }
         if (status.getState() != AdoptionStatus.State.SWITCHED) {
             throw refusal(
-                    "found the tenant %s before its switch; allowed one after `lattice adopt switch`"
+                    "cannot finish the adoption: tenant %s has not switched from etcd yet. Run `lattice adopt switch` first."
                             .formatted(request.getTenant()));
         }
         if (!request.getForce()) {
@@ -173,12 +175,12 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             HashComparison last = adoption.getReport().getComparison();
             if (last.getOwnHash() != last.getSourceHash()) {
                 throw refusal(
-                        "nothing was changed: %s. To forget etcd anyway, add --force"
+                        "nothing was changed: %s. To finish the adoption anyway, add --force."
                                 .formatted(status.getProblem()));
             }
             withSource(
                     adoption,
-                    "the last check of etcd has failed",
+                    "the final check of etcd failed",
                     member -> {
                         SourceFence.requireUnchanged(member, adoption.getAttempt());
                         SourceFence.seal(member, adoption.getAttempt());
@@ -209,7 +211,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             work.run(source.choose(adoption.getClusterId(), "", Set.of()));
         } catch (IOException | StatusRuntimeException e) {
             throw refusal(
-                    "nothing was changed, because %s: %s. To go on anyway, add --force"
+                    "nothing was changed, because %s: %s. To continue anyway, add --force."
                             .formatted(consequence, SourceException.describe(e)));
         }
     }
@@ -229,7 +231,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         while (!isSaved(tenant, revision)) {
             if (patience.isExpired()) {
                 throw refusal(
-                        "nothing was changed: the backup lacks the copy's revision %d. See `lattice backup status` and try again, or add --force"
+                        "nothing was changed: the copy of etcd is not backed up to its current revision %d yet. Check `lattice backup status` and try again, or add --force."
                                 .formatted(revision));
             }
             Thread.sleep(SAVE_POLL_PAUSE);
@@ -243,6 +245,6 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
     }
 
     static StatusRuntimeException refusal(String text) {
-        return Status.FAILED_PRECONDITION.withDescription("lattice: " + text).asRuntimeException();
+        return Status.FAILED_PRECONDITION.withDescription("lattice: " + SourceException.punctuated(text)).asRuntimeException();
     }
 }

@@ -101,7 +101,7 @@ final class AdoptionJob implements Runnable {
     private void follow() throws IOException, InterruptedException {
         resources.requireOwn(tenant.adoption());
         // Only the session that was running when a switch was requested carries it out.
-        tenant.abortSwitch("the leader has changed, or following was interrupted");
+        tenant.abortSwitch("the leader changed, or replication from etcd was interrupted");
         Adoption adoption = tenant.adoption();
         SourceAccess access = resources.access(adoption);
         try (SourceCluster source = new SourceCluster(access)) {
@@ -170,8 +170,8 @@ final class AdoptionJob implements Runnable {
                     tenant.name(),
                     stopped
                             ? "has stopped following etcd"
-                            : "has a problem with its etcd, and tries again",
-                    text);
+                            : "has a problem replicating from etcd, and will retry",
+                    SourceException.punctuated(text));
         }
         // If etcd refuses Lattice's own login, its users have changed.
         boolean unauthorized = SourceMember.isUnauthorized(failure);

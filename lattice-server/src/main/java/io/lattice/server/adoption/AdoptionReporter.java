@@ -66,7 +66,7 @@ final class AdoptionReporter implements Runnable {
         found.addMembersBuilder()
                 .setEndpoint(latest().getEndpoint())
                 .setHash(found.getSourceHash());
-        LOG.error("tenant {}: {}", tenant.name(), AdoptionVerdict.difference(found));
+        LOG.error("tenant {}: {}.", tenant.name(), AdoptionVerdict.difference(found));
         update(known -> known.setComparison(found));
     }
 

@@ -38,12 +38,15 @@ public record AdoptionResources(
     /// Checks that this cluster has begun an adoption. A restored or forced copy of it must leave that etcd alone.
     void requireOwn(Adoption adoption) throws SourceException {
         if (!owns(adoption)) {
+            String incarnation = life().id();
+            if (incarnation.isEmpty()) {
+                throw new SourceException(
+                        "this node does not know yet whether its cluster is the one that started to follow etcd, or a copy of it");
+            }
             throw new SourceException(
-                    life().id().isEmpty()
-                            ? SourceException.Remedy.RETRY
-                            : SourceException.Remedy.NONE,
-                    "this cluster is a copy or a successor of the one that followed etcd: found the life %s; allowed %s"
-                            .formatted(life().id(), adoption.getLife()));
+                    SourceException.Remedy.NONE,
+                    "this cluster was restored or recovered from the one that followed etcd, so it must not follow that etcd (its incarnation is %s, and the original's was %s). Point the clients back to etcd."
+                            .formatted(incarnation, adoption.getLife()));
         }
     }
 
@@ -63,7 +66,7 @@ public record AdoptionResources(
         long max = leases.of(keyspace).max();
         if (count > max) {
             throw new SourceException(
-                    "found %d leases in etcd; allowed %d, the tenant's limit on leases"
+                    "etcd has %d leases, but the tenant is limited to %d. Raise leases_max in the configuration of the nodes: see docs/limits.md."
                             .formatted(count, max));
         }
     }

@@ -45,7 +45,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
                 tenant.tenant().group(), tenant.group().featureLevel(), FeatureLevel.ADOPTIONS);
         if (state.isArriving() || !state.isUnused() || state.hasSwitched()) {
             throw AdoptionHandlers.refusal(
-                    "found the tenant %s, which has or had data; allowed one that was never used"
+                    "tenant %s has or had data, and etcd can only be copied into an unused tenant. Create one with `lattice tenant create`, and name it with --tenant."
                             .formatted(request.getTenant()));
         }
         Adoption.Builder adoption =
@@ -64,13 +64,13 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
         Adoption known = status.getAdoption();
         if (known.getCancelled() || !known.getSource().equals(request.getSource())) {
             throw AdoptionHandlers.refusal(
-                    "found the tenant %s with a copy of the source %s; allowed an unused one, which `lattice adopt cancel` leaves"
+                    "tenant %s already has a copy of the etcd source %s. Use another tenant, or delete the copy first with `lattice adopt cancel`."
                             .formatted(status.getTenant(), known.getSource()));
         }
         if (known.getReport().getStopped()) {
             throw AdoptionHandlers.refusal(
                     status.getProblem()
-                            + ". Start in another tenant, or run `lattice adopt cancel` first");
+                            + ". To follow etcd again, use another tenant, or run `lattice adopt cancel` first.");
         }
     }
 
@@ -93,7 +93,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
             CheckSourceReply reply = replies.get(voter);
             if (reply == null) {
                 throw AdoptionHandlers.refusal(
-                        "node %s does not respond, and every voter of the tenant's group must check the source"
+                        "node %s does not respond, but every voting member of the tenant's group must check its connection to etcd. Try again when that node is running."
                                 .formatted(voter.nodeId()));
             }
             if (!reply.getProblem().isEmpty()) {
@@ -103,7 +103,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
         }
         if (clusterIds.size() != 1) {
             throw AdoptionHandlers.refusal(
-                    "found %d etcd clusters under this name on the nodes; allowed one"
+                    "the nodes reach %d different etcd clusters under this source name. Give its [sources.NAME] section the endpoints of the same cluster on every node."
                             .formatted(clusterIds.size()));
         }
         return clusterIds.iterator().next();
@@ -150,7 +150,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     }
 
     private static StatusRuntimeException cannotFollow(String node, String problem) {
-        return AdoptionHandlers.refusal("node " + node + " cannot follow the source: " + problem);
+        return AdoptionHandlers.refusal("node " + node + " cannot follow the source etcd: " + problem);
     }
 
     private SourceCluster connect(StartAdoptionRequest request) throws IOException {
@@ -168,7 +168,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
             new MemberCheck(found.member()).requireNoProxy();
             if (found.clusterId() != first.clusterId()) {
                 throw new SourceException(
-                        "found %s and %s in different clusters; allowed members of one"
+                        "the endpoints %s and %s belong to different etcd clusters. List only the members of one cluster in the source's endpoints."
                                 .formatted(first.member().endpoint(), found.member().endpoint()));
             }
         }
@@ -179,13 +179,13 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     private void requireFit(Tenant tenant, SourceMember member, StatusResponse status)
             throws SourceException {
         if (SourceFence.count(status) > 0) {
-            throw new SourceException("found the alarm CORRUPT in etcd; allowed at most NOSPACE");
+            throw new SourceException("etcd has the CORRUPT alarm. Resolve its cause and disarm it first: `etcdctl alarm list` shows it.");
         }
         member.requireRoot();
         long quota = tenant.quota().storedBytes();
         if (quota > 0 && status.getDbSizeInUse() > quota) {
             throw new SourceException(
-                    "found %d bytes in use in etcd; allowed %d, the quota of tenant %s"
+                    "etcd has %d bytes in use, which exceeds the storage quota of %d bytes of tenant %s. Raise the quota with `lattice tenant set NAME --stored-bytes SIZE`."
                             .formatted(status.getDbSizeInUse(), quota, tenant.name()));
         }
         resources

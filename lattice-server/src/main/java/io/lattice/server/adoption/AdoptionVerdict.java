@@ -136,12 +136,12 @@ public final class AdoptionVerdict {
             return "clients may bypass Lattice: " + direct.getFailure();
         }
         if (direct.getCalls() > 0 || direct.getStreams() > 0) {
-            return "clients bypass Lattice: found %d recent calls and %d open streams in etcd; allowed none%s"
+            return "clients bypass Lattice: etcd has %d recent calls and %d open streams from direct clients%s. Point all clients at Lattice"
                     .formatted(direct.getCalls(), direct.getStreams(), direct.getDetails());
         }
         return now - direct.getCheckedSecond() > CHECKED_SECONDS
                         || direct.getCheckedSecond() - direct.getQuietSecond() < QUIET_SECONDS
-                ? "etcd has not yet been seen without direct clients for %d s"
+                ? "Lattice has not yet seen %d s in which no client used etcd directly. Wait, and check again"
                         .formatted(QUIET_SECONDS)
                 : "";
     }
@@ -170,11 +170,11 @@ public final class AdoptionVerdict {
                     .formatted(Durations.format(Duration.ofSeconds(lag)));
         }
         if (!report.getCheckFailure().isEmpty()) {
-            return "the comparison fails: " + report.getCheckFailure();
+            return "the copy cannot be compared with etcd: " + report.getCheckFailure();
         }
         long grace = report.getGivingWay().isEmpty() ? OVERDUE_SECONDS : POSTPONED_SECONDS;
         return report.hasComparison() && now > comparison.getNextSecond() + grace
-                ? "the hashes have not been compared since "
+                ? "the hashes of the copy and etcd have not been compared since "
                         + Moments.format(comparison.getSecond())
                 : "";
     }
@@ -191,7 +191,7 @@ public final class AdoptionVerdict {
 
     /// Describes a comparison whose hashes differ.
     static String difference(HashComparisonOrBuilder comparison) {
-        return "the hashes differ at revision %d: the copy has %s, and etcd has %s"
+        return "the hashes differ at revision %d: the copy has %s, and etcd has %s. Check with `etcdctl endpoint hashkv` whether etcd's own members agree"
                 .formatted(
                         comparison.getRevision(),
                         Integer.toUnsignedString(comparison.getOwnHash()),

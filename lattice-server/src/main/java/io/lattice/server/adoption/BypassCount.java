@@ -66,7 +66,7 @@ final class BypassCount {
             throws IOException, InterruptedException {
         if (pages.mayHaveV2Keys(followed)) {
             found.setFailure(
-                    "found keys or a login in etcd's v2 API, which Lattice neither copies nor fences; allowed none, so move those clients to v3 and delete the keys");
+                    "etcd's v2 API has keys or requires a login, and Lattice neither copies v2 data nor stops v2 writes. Move those clients to v3, and delete the v2 keys");
             return;
         }
         MemberListResponse list = followed.members();
@@ -76,7 +76,7 @@ final class BypassCount {
             boolean isFollowed = counters.member().equals(followedId);
             if (isFollowed && !counters.knowsAdoption()) {
                 throw new SourceException(
-                        "%s: found metrics without Lattice's own calls; allowed those of the followed etcd"
+                        "%s: these metrics do not count Lattice's own calls, so they are not from the etcd that Lattice follows"
                                 .formatted(url));
             }
             if (read.putIfAbsent(counters.member(), counters) == null) {
@@ -87,7 +87,7 @@ final class BypassCount {
             if (!read.containsKey(Long.toHexString(member.getID()))) {
                 String role = member.getIsLearner() ? "learner" : "member";
                 throw new SourceException(
-                        "found no metrics of the %s %x %s; allowed only members whose clients can be counted"
+                        "there are no metrics for etcd's %s %x %s, so its clients cannot be counted"
                                 .formatted(role, member.getID(), member.getName()));
             }
         }

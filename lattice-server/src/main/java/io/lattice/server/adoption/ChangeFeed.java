@@ -44,7 +44,7 @@ final class ChangeFeed implements Closeable {
                 WatchResponse response = watch.next();
                 if (response.getCanceled()) {
                     throw new SourceException(
-                            "a compaction at revision %d has ended the watch"
+                            "etcd cancelled Lattice's watch because of a compaction at revision %d"
                                     .formatted(response.getCompactRevision()));
                 }
                 if (response.getEventsCount() > 0) {

@@ -59,7 +59,10 @@ record ConnectionKeeper(
             }
             String reason = SourceException.describe(e);
             if (link.refusals().put(endpoint.toString(), reason) == null) {
-                LOG.warn("tenant {} cannot relay to an endpoint: {}", tenant.name(), reason);
+                LOG.warn(
+                    "tenant {} cannot relay to an endpoint of etcd: {}",
+                    tenant.name(),
+                    SourceException.punctuated(reason));
             }
             return REFUSED_PAUSE;
         }
@@ -104,7 +107,7 @@ record ConnectionKeeper(
         StatusResponse status = connection.heartbeat(tenant.adoption().getClusterId());
         if (status.getRaftIndex() < reached) {
             throw new SourceException(
-                    "%s: found the Raft index %d, as after a restore; allowed %d or more"
+                    "%s is at Raft index %d, but etcd had already reached %d, so it may have been restored to an earlier state"
                             .formatted(endpoint, status.getRaftIndex(), reached));
         }
         return status.getRaftIndex();

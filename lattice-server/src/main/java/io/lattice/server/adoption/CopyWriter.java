@@ -111,14 +111,14 @@ final class CopyWriter {
         if (isCopied() && !bridging && at.main() > last.main() + 1) {
             throw new SourceException(
                     SourceException.Remedy.SNAPSHOT,
-                    "etcd has left out changes: found revision %d; allowed %d"
+                    "etcd's watch skipped changes: it sent revision %d when %d was next. Lattice continues from a snapshot."
                             .formatted(at.main(), last.main() + 1));
         }
         int bytes = change.getKey().size() + change.getValue().size();
         if (bytes > resources.requestBytes()) {
             throw new SourceException(
                     SourceException.Remedy.CONFIGURE,
-                    "found a key and value of %d bytes at revision %d; allowed %d (limits.request_bytes)"
+                    "etcd has a key and value of %d bytes at revision %d, which exceeds Lattice's limit of %d. Raise limits.request_bytes."
                             .formatted(bytes, at.main(), resources.requestBytes()));
         }
         append(HistoryRecord.newBuilder().setChange(change).build(), at.main() > last.main());
@@ -142,7 +142,7 @@ final class CopyWriter {
         if (users.getSerializedSize() > FeatureLevel.SMALL_COMMAND_BYTES_MAX) {
             throw new SourceException(
                     SourceException.Remedy.CONFIGURE,
-                    "found users and roles of %d bytes; allowed %d"
+                    "etcd's users and roles take %d bytes, but Lattice can copy at most %d. Delete the users and roles that you do not need in etcd."
                             .formatted(
                                     users.getSerializedSize(),
                                     FeatureLevel.SMALL_COMMAND_BYTES_MAX));

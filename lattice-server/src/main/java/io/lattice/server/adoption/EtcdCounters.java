@@ -51,7 +51,7 @@ record EtcdCounters(
         }
         if (member.isEmpty() || open.isEmpty()) {
             throw new SourceException(
-                    "found a page without etcd's counters of calls; allowed etcd's /metrics");
+                    "a metrics URL does not lead to etcd's /metrics: the page lacks etcd's request counters");
         }
         // Lattice itself looks for v2 keys.
         calls.remove("v2 GET");

@@ -43,7 +43,7 @@ final class EventSpool implements Closeable {
         int length = response.getSerializedSize();
         if (bytes + length > bytesMax) {
             throw new SourceException(
-                    "etcd changes faster than it is copied: found %d waiting bytes; allowed %d"
+                    "etcd changes faster than Lattice can copy it: %d bytes of changes are waiting, and the limit is %d"
                             .formatted(bytes + length, bytesMax));
         }
         if (files.isEmpty() || files.getLast().position() >= FILE_BYTES) {
@@ -91,7 +91,7 @@ final class EventSpool implements Closeable {
         ByteBuffer buffer = ByteBuffer.allocate(length);
         while (buffer.hasRemaining()) {
             if (files.getFirst().read(buffer, readPosition + buffer.position()) < 0) {
-                throw new EOFException("the file of waiting events is cut short");
+                throw new EOFException("the temporary file that buffers etcd's changes is truncated");
             }
         }
         readPosition += length;

@@ -43,7 +43,7 @@ final class FollowSession {
 
     private static final Duration BUSY_PAUSE = Duration.ofSeconds(10);
     private static final String BUSY =
-            "comparisons and the list of leases wait, because etcd responds slowly";
+            "Lattice postpones comparing hashes and listing leases, because etcd responds slowly";
 
     private final AdoptedTenant tenant;
     private final AdoptionResources resources;
@@ -188,7 +188,7 @@ final class FollowSession {
         connection.requireOpen();
         if (feed.hasEnded()) {
             // Behind an unrecognised proxy, only the watch shows that etcd is the same process.
-            throw new SourceException("the watch of %s has ended".formatted(member.endpoint()));
+            throw new SourceException("Lattice's watch on %s has ended".formatted(member.endpoint()));
         }
     }
 
@@ -210,7 +210,7 @@ final class FollowSession {
             reporter.update(AdoptionReport.Builder::clearFailure);
         }
         if (writer.hasMissed(snapshot.compactRevision())) {
-            LOG.warn("tenant {} has missed compacted changes, so its watches end", tenant.name());
+            LOG.warn("etcd compacted changes before tenant {} had copied them. The copy continues from a snapshot, and its clients' watches are cancelled as compacted.", tenant.name());
             reporter.update(AdoptionReport.Builder::clearComparison);
         }
         load.run();
@@ -284,12 +284,12 @@ final class FollowSession {
         long knownIndex = reporter.latest().getRaftIndex();
         if (writer.isCopied() && revision < writer.revision()) {
             throw SourceException.restored(
-                    "%s: found revision %d; allowed %d or more"
+                    "%s is at revision %d, but the copy is already at %d"
                             .formatted(member.endpoint(), revision, writer.revision()));
         }
         if (writer.isCopied() && status.getRaftIndex() < knownIndex) {
             throw SourceException.restored(
-                    "%s: found the Raft index %d; allowed %d or more"
+                    "%s is at Raft index %d, but etcd had already reached %d"
                             .formatted(member.endpoint(), status.getRaftIndex(), knownIndex));
         }
         connection.requireOpen();
@@ -323,7 +323,7 @@ final class FollowSession {
         if (silent || revision - received > UNSENT_REVISIONS_MAX) {
             throw new SourceException(
                     SourceException.Remedy.SNAPSHOT,
-                    "%s is at revision %d, but its watch is only at %d"
+                    "%s is at revision %d, but has sent Lattice's watch only the changes up to %d. Lattice continues from a snapshot."
                             .formatted(member.endpoint(), revision, received));
         }
     }

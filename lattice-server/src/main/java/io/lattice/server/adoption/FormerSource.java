@@ -40,7 +40,7 @@ record FormerSource(
             }
             if (!isFenced()) {
                 throw new SourceException(
-                        "etcd is no longer fenced; `lattice adopt finish` fences it again");
+                        "the old etcd accepts writes again, because the CORRUPT alarm that fenced it at the switch is gone. Run `lattice adopt finish` to fence it again.");
             }
             reporter.update(AdoptionReport.Builder::clearFailure);
             Thread.sleep(CHECK_PAUSE);

@@ -110,7 +110,7 @@ final class LeaseFollower {
         int count = tenant.group().store().leaseCount(tenant.keyspace());
         if (count != listed.size()) {
             throw new SourceException(
-                    "found %d leases in the copy; allowed etcd's %d"
+                    "the copy has %d leases, but etcd has %d"
                             .formatted(count, listed.size()));
         }
     }

@@ -62,7 +62,7 @@ final class ProvenConnections {
             if (after.isPresent() && !isBetween(before.get(), found, after.get())) {
                 throw new SourceException(
                         member.endpoint()
-                                + ": found another etcd with the same cluster ID, such as a restored one; allowed the followed one, which is still running");
+                                + ": this endpoint leads to another etcd with the same cluster ID, such as a restored copy, while the etcd that Lattice follows is still running. Check where the endpoint points.");
             }
             before = after;
         }

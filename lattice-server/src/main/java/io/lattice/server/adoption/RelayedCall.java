@@ -97,7 +97,7 @@ final class RelayedCall {
             if (!optional) {
                 throw Status.FAILED_PRECONDITION
                         .withDescription(
-                                "lattice: the tenant has stopped following its etcd, which may have other users by now: only root may read the copy; see `lattice adopt status`")
+                                "lattice: only root may read this copy of etcd, because the tenant has stopped following etcd, whose users and permissions may have changed since. See `lattice adopt status`.")
                         .asRuntimeException();
             }
             return;

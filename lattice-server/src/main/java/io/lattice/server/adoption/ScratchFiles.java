@@ -29,7 +29,7 @@ public record ScratchFiles(Path dataDirectory) {
         long free = dataDirectory.toFile().getUsableSpace();
         if (free < bytes + SPARE_BYTES) {
             throw new SourceException(
-                    "found %d free bytes in paths.data_dir; allowed %d or more"
+                    "the disk of paths.data_dir has %d bytes free, but copying etcd needs %d. Free some space, or enlarge the disk."
                             .formatted(free, bytes + SPARE_BYTES));
         }
     }

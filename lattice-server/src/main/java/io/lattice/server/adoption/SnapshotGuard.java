@@ -75,7 +75,7 @@ final class SnapshotGuard implements AutoCloseable {
         if (Math.max(status.getDbSize(), usedBytes + CHECKS_AHEAD * growth) > bytesMax
                 && SourceCluster.alarms(status).isEmpty()) {
             throw new SourceException(
-                    "%s grows towards its quota: found %d bytes in use; allowed well below %d. Compact etcd, or raise its quota of %d bytes"
+                    "etcd's database at %s is growing towards its quota: %d bytes are in use, and it must stay well below %d during a snapshot. Compact etcd, or raise its quota of %d bytes."
                             .formatted(observer.endpoint(), usedBytes, bytesMax, quotaBytes));
         }
         due = Blocking.deadline(PAUSE);

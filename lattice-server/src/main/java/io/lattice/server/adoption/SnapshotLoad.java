@@ -16,7 +16,7 @@ record SnapshotLoad(AdoptedTenant tenant, CopyWriter writer, SnapshotExport snap
         long compacted = snapshot.compactRevision();
         if (compacted < tenant.state().compactRevision()) {
             throw SourceException.restored(
-                    "it lacks the compaction at revision " + tenant.state().compactRevision());
+                    "it lacks the compaction that the copy has seen at revision " + tenant.state().compactRevision());
         }
         compare(_ -> {
             if (compacted <= writer.completeRevision()) {
@@ -45,7 +45,7 @@ record SnapshotLoad(AdoptedTenant tenant, CopyWriter writer, SnapshotExport snap
     static void requireBridges(AdoptedTenant tenant) throws SourceException {
         if (!tenant.group().has(FeatureLevel.BRIDGED_GAPS)) {
             throw new SourceException(
-                    "etcd has compacted changes that were not copied: found the feature level %d; allowed %d or more to continue"
+                    "etcd has compacted changes that were not copied. The tenant's group is at feature level %d, but needs level %d to continue from a snapshot. Finish upgrading its members, and remove upgrade.held_level if it is set."
                             .formatted(tenant.group().featureLevel(), FeatureLevel.BRIDGED_GAPS));
         }
     }

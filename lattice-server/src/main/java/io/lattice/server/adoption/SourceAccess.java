@@ -31,11 +31,11 @@ final class SourceAccess {
         SourceConfig found = sources.get(name);
         if (found == null) {
             throw new SourceException(
-                    "found no section [sources.%s] in its configuration; allowed %s"
+                    "the node's configuration has no section [sources.%s] (configured sources: %s). Check the name, or add the section on every node and restart them one at a time."
                             .formatted(
                                     name,
                                     sources.isEmpty()
-                                            ? "a source that it had at its start"
+                                            ? "none"
                                             : String.join(", ", new TreeSet<>(sources.keySet()))));
         }
         boolean secure =
@@ -63,7 +63,7 @@ final class SourceAccess {
                     .setPassword(password)
                     .build();
         } catch (CharacterCodingException e) {
-            throw new IOException(file + ": found another encoding; allowed UTF-8", e);
+            throw new IOException(file + ": the password file is not valid UTF-8", e);
         } catch (IOException e) {
             throw new IOException(file + ": " + FileFailures.reason(e), e);
         }

@@ -93,7 +93,7 @@ final class SourceCluster implements AutoCloseable {
                                 .thenComparing(Survey::leads))
                 .orElseThrow(() ->
                         new SourceException(
-                                "etcd was restored, or the endpoints are another cluster's: found the cluster ID %x; allowed %x"
+                                "etcd was restored, or the source's endpoints lead to another cluster: its cluster ID is %x, but the copy was made from cluster %x"
                                         .formatted(usable.getFirst().clusterId(), clusterId)))
                 .member();
     }

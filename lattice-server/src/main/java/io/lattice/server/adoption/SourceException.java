@@ -1,6 +1,7 @@
 package io.lattice.server.adoption;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.server.backup.objects.FileFailures;
@@ -44,7 +45,7 @@ final class SourceException extends IOException {
 
     static SourceException overQuota(String tenant) {
         return new SourceException(
-                "the copy exceeds the quota of tenant %s; following continues once that is raised"
+                "the copy of etcd exceeds the storage quota of tenant %s. To resume replication, raise the quota with `lattice tenant set NAME --stored-bytes SIZE`, and run `lattice tenant disarm NAME`."
                         .formatted(tenant));
     }
 
@@ -52,15 +53,21 @@ final class SourceException extends IOException {
         return failure instanceof SourceException known ? known.remedy : Remedy.RETRY;
     }
 
-    /// Returns a failure as one bounded line.
+    /// Returns a failure as one bounded line without a final full stop, so that other messages can embed it.
     static String describe(Exception failure) {
-        return line(
+        String text =
                 switch (failure) {
                     case StatusRuntimeException e -> String.valueOf(e.getStatus().getDescription());
                     case FileSystemException e -> e.getFile() + ": " + FileFailures.reason(e);
                     default ->
                             Objects.requireNonNullElseGet(failure.getMessage(), failure::toString);
-                });
+                };
+        return line(CharMatcher.is('.').trimTrailingFrom(text));
+    }
+
+    /// Ends a message of several sentences with a full stop, which an embedded failure lacks.
+    static String punctuated(String text) {
+        return text.contains(". ") && !text.endsWith(".") ? text + "." : text;
     }
 
     static String line(String text) {

@@ -60,7 +60,7 @@ final class SourceFence {
         long revision = member.revision();
         if (revision != done.getRevision()) {
             throw new SourceException(
-                    "etcd has changed since the switch, and Lattice lacks those changes: found revision %d; allowed %d"
+                    "etcd has changed since the switch, and Lattice lacks those changes: etcd is at revision %d, but the switch was at %d"
                             .formatted(revision, done.getRevision()));
         }
     }

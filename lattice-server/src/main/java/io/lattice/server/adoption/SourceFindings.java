@@ -23,7 +23,7 @@ final class SourceFindings {
         int members = member.members().getMembersCount();
         Duration interval = access.config().compareIntervalAt(status.getDbSize());
         lines.add(
-                "Found:   etcd %s with %d member(s) and a file of %s"
+                "Found:   etcd %s with %d member(s) and a database of %s"
                         .formatted(status.getVersion(), members, size(status.getDbSize())));
         lines.add(
                 "Cost:    one watch, a few small calls a second, and a snapshot now, every %s, and after an outage or a change of users"
@@ -33,7 +33,7 @@ final class SourceFindings {
             long quota = SnapshotGuard.orAssumed(known, status);
             if (quota < Long.MAX_VALUE) {
                 lines.add(
-                        "Budget:  etcd's file grows during a snapshot, which Lattice abandons before %s of %s quota of %s are used"
+                        "Budget:  etcd's database grows during a snapshot, so Lattice aborts a snapshot before the database reaches %s of %s quota of %s"
                                 .formatted(
                                         size(SnapshotGuard.bytesMax(status, quota)),
                                         known == 0 ? "an assumed" : "the",
@@ -46,18 +46,18 @@ final class SourceFindings {
             lines.add(
                     obstacle.isEmpty()
                             ? "Switch:  possible once all clients use Lattice"
-                            : "Switch:  needs --force unless you mend this: " + obstacle);
+                            : "Switch:  needs --force unless you fix this: " + SourceException.punctuated(obstacle));
         }
         for (String follower : followers) {
             lines.add(
-                    "Warning: tenant %s already follows this etcd. Each copy adds its cost, and counts as a direct client at the other's switch"
+                    "Warning: tenant %s already follows this etcd. Each copy adds load to etcd, and counts as a direct client of etcd when you switch the other copy."
                             .formatted(follower));
         }
         if (!SourceCluster.alarms(status).isEmpty()) {
-            lines.add("Alarm:   etcd has NOSPACE, so relayed writes fail too until the switch");
+            lines.add("Alarm:   etcd has NOSPACE, so writes through Lattice also fail until the switch");
         }
         if (member.authStatus(SourceMember.CALL_TIMEOUT).getEnabled()) {
-            lines.add("Users:   a change holds relayed calls, except keepalives, for one snapshot");
+            lines.add("Users:   after a change of etcd's users or roles, calls through Lattice (except keepalives) wait until it has copied a snapshot");
         }
         return lines.stream().map(VisibleText::line).toList();
     }

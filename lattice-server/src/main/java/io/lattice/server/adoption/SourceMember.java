@@ -184,7 +184,7 @@ final class SourceMember implements AutoCloseable {
         StatusResponse status = status();
         if (status.getHeader().getClusterId() != clusterId) {
             throw new SourceException(
-                    "%s now belongs to another cluster: found the cluster ID %x; allowed %x"
+                    "%s now belongs to another cluster: its cluster ID is %x instead of %x"
                             .formatted(endpoint, status.getHeader().getClusterId(), clusterId));
         }
         return status;
@@ -444,7 +444,7 @@ final class SourceMember implements AutoCloseable {
                 switch (status.getCode()) {
                     case DEADLINE_EXCEEDED -> "no response in time";
                     case UNIMPLEMENTED ->
-                            "found a server without all of etcd's calls, such as kine; allowed etcd 3.5 or later";
+                            "this server does not implement all of etcd's API, and may be kine. Lattice can only follow etcd 3.5 or later.";
                     default -> CallFailures.reason(status, "https".equals(endpoint.getScheme()));
                 };
         boolean denied =
@@ -456,7 +456,7 @@ final class SourceMember implements AutoCloseable {
                                 + ": "
                                 + reason
                                 + (denied
-                                        ? "; allowed a login or a certificate with the role root"
+                                        ? ". Give the source a user and password_path, or a client certificate, with etcd's role root."
                                         : ""))
                 .asRuntimeException();
     }

@@ -60,7 +60,7 @@ final class SourceMetrics implements BypassCount.Pages, AutoCloseable {
         HttpResponse<String> page = get(member.resolve("/metrics"));
         if (page.statusCode() != 200) {
             throw new SourceException(
-                    "%s: found the status %d; allowed 200"
+                    "%s: the metrics request returned HTTP status %d instead of 200"
                             .formatted(page.uri(), page.statusCode()));
         }
         return EtcdCounters.parse(page.body(), label);

@@ -79,7 +79,7 @@ final class Switchover {
                 SourceFence.raise(member, attempt.getFence());
                 if (SourceFence.count(member.status()) > 1) {
                     throw new SourceException(
-                            "etcd has another alarm CORRUPT, such as the fence of another copy");
+                            "etcd has a CORRUPT alarm that this switch did not raise, perhaps from the switch of another copy. See `etcdctl alarm list`.");
                 }
                 long revision = member.revision();
                 LOG.info(
@@ -88,7 +88,7 @@ final class Switchover {
                         revision);
                 copy.complete(revision, deadline);
                 if (UserFollower.differ(member, tenant.state().auth())) {
-                    throw new SourceException("etcd's users have changed, and are not copied yet");
+                    throw new SourceException("etcd's users have changed, and are not copied yet. Try again when `lattice adopt status` shows the copy as verified.");
                 }
                 requireTime(deadline);
                 return revision;
@@ -101,7 +101,7 @@ final class Switchover {
     static void requireTime(Deadline deadline) throws SourceException {
         if (deadline.isExpired()) {
             throw new SourceException(
-                    "the copy was not complete after %d s".formatted(HOLD_MAX.toSeconds()));
+                    "the copy did not catch up with etcd within %d s".formatted(HOLD_MAX.toSeconds()));
         }
     }
 

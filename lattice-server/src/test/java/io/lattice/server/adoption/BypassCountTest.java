@@ -102,6 +102,6 @@ class BypassCountTest implements BypassCount.Pages {
 
         DirectClients found = count.check(DirectClients.getDefaultInstance(), 1);
 
-        assertThat(AdoptionVerdict.bypass(found, 1)).contains("no metrics of the member 2");
+        assertThat(AdoptionVerdict.bypass(found, 1)).contains("no metrics for etcd's member 2");
     }
 }

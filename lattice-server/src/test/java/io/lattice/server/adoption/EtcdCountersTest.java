@@ -52,6 +52,6 @@ class EtcdCountersTest {
     @Test
     void anotherPageIsNotTakenForAnIdleEtcd() {
         assertThatThrownBy(() -> EtcdCounters.parse("<html>Welcome</html>", "lattice-7"))
-                .hasMessageContaining("allowed etcd's /metrics");
+                .hasMessageContaining("does not lead to etcd's /metrics");
     }
 }

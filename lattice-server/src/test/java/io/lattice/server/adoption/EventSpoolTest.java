@@ -45,7 +45,7 @@ class EventSpoolTest {
             spool.add(response(2));
 
             assertThatThrownBy(() -> spool.add(response(3)))
-                    .hasMessageContaining("allowed 3145728");
+                    .hasMessageContaining("the limit is 3145728");
             assertThat(spool.poll(Duration.ZERO)).isEqualTo(response(1));
         }
     }

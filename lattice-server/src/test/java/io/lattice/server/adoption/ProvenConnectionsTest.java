@@ -64,7 +64,7 @@ class ProvenConnectionsTest {
                                 "a twin that is %d entries and %d revisions ahead",
                                 entries,
                                 revisions)
-                        .hasMessageContaining("found another etcd");
+                        .hasMessageContaining("leads to another etcd");
             }
         }
     }
