@@ -39,8 +39,8 @@ public record StandbyAge(long second) {
     /// Says what the standby may lack, as a sentence without its full stop.
     public String describe() {
         return second == 0
-                ? "It is not known which changes of its original it lacks"
-                : "It may lack the changes of its original since %s, which was %s ago"
+                ? "It is not known which changes of the original cluster it lacks"
+                : "It may lack the changes that the original cluster has made since %s, which was %s ago"
                         .formatted(Moments.format(second), Durations.format(age()));
     }
 }

@@ -109,7 +109,7 @@ public final class EtcdConversion {
             LOG.info("applied {} writes that only etcd's log had; computing the digest", replayed);
             for (Command command : members) {
                 if (apply(store, command) instanceof Outcome.Refused(Refusal refusal)) {
-                    throw new IOException("its members cannot be recorded: " + refusal);
+                    throw new IOException("etcd's list of members cannot be recorded: " + refusal);
                 }
             }
             converted = identify(store, end, members, catalog);
@@ -148,7 +148,7 @@ public final class EtcdConversion {
                         instanceof Outcome.Refused(Refusal refusal)
                 && mayHaveSucceeded(command, refusal)) {
             throw cannotReplay(
-                    entry, "Lattice refuses it (" + refusal + "), and etcd may not have");
+                    entry, "Lattice refuses it (" + refusal + "), but etcd may have accepted it");
         }
         // etcd 3.4 records its position only with a change of keys or users, so it may have applied
         // the entry. Leases, alarms and compactions can be repeated. But a write that etcd refused
@@ -182,7 +182,7 @@ public final class EtcdConversion {
 
     private static IOException cannotReplay(EtcdWal.Entry entry, String reason) {
         return new IOException(
-                "entry %d is only in etcd's log and cannot be applied: %s. Start etcd again, stop its clients, put any key, and stop etcd with SIGTERM"
+                "entry %d is in etcd's write-ahead log but not in its database, and cannot be applied: %s. Start etcd again, stop its clients, put any key, stop etcd with SIGTERM, and then try again"
                         .formatted(entry.index(), reason));
     }
 

@@ -103,7 +103,7 @@ public final class EtcdDirectory {
         return EtcdWal.in(logDirectory)
                 .orElseThrow(() ->
                         new IOException(
-                                "found no write-ahead log in %s. If etcd ran with --wal-dir, give that option here too. If the database is a copy, restore it with etcdutl snapshot restore --skip-hash-check"
+                                "there is no write-ahead log in %s. If etcd ran with --wal-dir, pass that option here too. If the database is a copy, restore it with `etcdutl snapshot restore --skip-hash-check`"
                                         .formatted(logDirectory)));
     }
 
@@ -128,7 +128,7 @@ public final class EtcdDirectory {
             }
         }
         throw new IOException(
-                "found the cluster version %s; allowed up to 3.%d"
+                "etcd's cluster version is %s, but Lattice supports only versions up to 3.%d"
                         .formatted(version, MINOR_VERSION_MAX));
     }
 

@@ -106,7 +106,7 @@ final class EtcdRequests {
             command.setAuth(auth);
         } else {
             throw new IOException(
-                    "entry %d of the log has the fields %s, which etcd 3.7 does not have"
+                    "entry %d of etcd's log has the fields %s, which etcd 3.7 does not have, so it is damaged or from a newer etcd"
                             .formatted(entry.index(), operations));
         }
         ProtoFields header = ProtoFields.parse(request.bytes(HEADER));

@@ -87,7 +87,7 @@ final class EtcdSchema {
         long sub = isOne ? KeyCodec.getLong(key, SUB_AT) : -1;
         if (main < 0 || sub < 0 || sub > Integer.MAX_VALUE) {
             throw new BoltException(
-                    "found %s where a revision of etcd should be"
+                    "the snapshot is damaged: the key %s (hexadecimal) is not a valid etcd revision"
                             .formatted(HexFormat.of().formatHex(key)));
         }
         return new Revision(main, (int) sub);
@@ -111,7 +111,7 @@ final class EtcdSchema {
     static BoltException damaged(String what, InvalidProtocolBufferException cause) {
         BoltException damaged =
                 new BoltException(
-                        "the snapshot is damaged: %s doesn't parse: %s"
+                        "the snapshot is damaged: %s cannot be parsed: %s"
                                 .formatted(what, cause.getMessage()));
         damaged.initCause(cause);
         return damaged;

@@ -191,7 +191,7 @@ public final class KeyspaceRestore {
     public static Keyspace raised(Keyspace counters, long bump) throws BoltException {
         if (counters.revision() > Revision.RESTORED_MAX - bump) {
             throw new BoltException(
-                    "found revision %d, to be raised by %d; allowed %d at the most"
+                    "cannot restore revision %d with a --bump-revision of %d: the resulting revision must not exceed %d"
                             .formatted(counters.revision(), bump, Revision.RESTORED_MAX));
         }
         long revision = counters.revision() + bump;
@@ -220,9 +220,9 @@ public final class KeyspaceRestore {
                                         value.length == Long.BYTES ? KeyCodec.getLong(value, 0) : 0;
                         default ->
                                 throw new BoltException(
-                                        "found "
+                                        "the snapshot's auth bucket has the unknown key "
                                                 + new String(key, StandardCharsets.UTF_8)
-                                                + " beside etcd's authEnabled and authRevision");
+                                                + ": expected only authEnabled and authRevision");
                     }
                 });
         return users.isEmpty() && roles.isEmpty() && revision[0] <= AuthState.EMPTY.revision()

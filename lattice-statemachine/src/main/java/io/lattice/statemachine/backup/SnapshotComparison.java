@@ -90,7 +90,7 @@ public final class SnapshotComparison {
         boolean settled = snapshot.isSettled();
         if (copy.compactRevision(keyspace) > Math.max(Revision.EMPTY, compacted)) {
             throw new IOException(
-                    "found the compact revision %d in etcd; allowed %d or more"
+                    "the hashes cannot be compared, because etcd is compacted only up to revision %d, but Lattice's copy up to revision %d"
                             .formatted(compacted, copy.compactRevision(keyspace)));
         }
         KeyspaceHash theirs = KeyspaceHash.ofOriginal(copy, keyspace, revision, compacted, stopped);

@@ -42,13 +42,13 @@ public final class SnapshotFile implements AutoCloseable {
     /// @throws BoltException if the file is not an etcd snapshot or is truncated
     public static SnapshotFile open(Path path) throws IOException {
         if (!FileTrees.isFile(path)) {
-            throw new BoltException(path + " is no snapshot: found no file there");
+            throw new BoltException(path + " is not a snapshot: it does not exist, or is not a regular file");
         }
         BoltFile database = BoltFile.open(path);
         if (!database.has(EtcdSchema.KEY) || !database.has(EtcdSchema.META)) {
             database.close();
             throw new BoltException(
-                    "%s is no snapshot of etcd: found buckets %s; expected %s and %s among them"
+                    "%s is not an etcd snapshot: its buckets are %s, but a snapshot needs the buckets %s and %s"
                             .formatted(path, database.buckets(), EtcdSchema.KEY, EtcdSchema.META));
         }
         return new SnapshotFile(path, database);
@@ -89,7 +89,7 @@ public final class SnapshotFile implements AutoCloseable {
         boolean hasDigest = hasDigest();
         if (compare && !hasDigest) {
             throw new BoltException(
-                    "%s doesn't end with a SHA-256: found %d bytes behind its last page; allowed %d (--skip-hash-check takes a database copied from a data directory)"
+                    "%s does not end with a SHA-256 hash: %d bytes follow its last page instead of %d. If it is a database file copied from etcd's data directory, restore it with `lattice snapshot restore --skip-hash-check`. Otherwise it is incomplete or damaged."
                             .formatted(path, bytes - database.bytes(), DIGEST_BYTES));
         }
         MessageDigest sha256 = sha256();
@@ -100,7 +100,7 @@ public final class SnapshotFile implements AutoCloseable {
             while (left > 0) {
                 int read = in.read(chunk, 0, (int) Math.min(left, chunk.length));
                 if (read < 0) {
-                    throw new BoltException(path + " has got shorter while it was read");
+                    throw new BoltException(path + " became shorter while it was being read");
                 }
                 sha256.update(chunk, 0, read);
                 left -= read;

@@ -60,8 +60,8 @@ public final class UnappliedWrites {
         if (tail.hasWrites()) {
             throw new IOException(
                     """
-                    %s lacks writes that etcd may have acknowledged: found entries up to index %d in the log %s; \
-                    allowed up to %d, where the database ends. This happens when etcd is killed, crashes, or stops while its cluster takes writes.
+                    %s lacks writes that etcd may have acknowledged: the write-ahead log has entries up to index %d (in %s), \
+                    but the database ends at index %d. This happens when etcd is killed, crashes, or stops while its cluster takes writes.
                     %s\
                     """
                             .formatted(

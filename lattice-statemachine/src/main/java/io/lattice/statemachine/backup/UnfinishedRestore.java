@@ -28,7 +28,7 @@ public final class UnfinishedRestore {
         for (String name : FOLDERS) {
             if (FileTrees.exists(directory.resolve(name))) {
                 throw new IOException(
-                        "found an unfinished restore in %s; allowed a finished one. Wait for the restore, or run it again if it was interrupted"
+                        "there is an unfinished restore in %s. Wait for the restore to finish, or run it again if it was interrupted."
                                 .formatted(directory.resolve(name)));
             }
         }

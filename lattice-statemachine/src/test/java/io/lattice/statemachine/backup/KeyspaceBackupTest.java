@@ -240,7 +240,9 @@ class KeyspaceBackupTest {
         assertThatThrownBy(() -> restore(file, root.resolve("restored"), Long.MAX_VALUE))
                 .isInstanceOf(BoltException.class)
                 .hasMessageContaining(
-                        "found revision 4, to be raised by " + Long.MAX_VALUE + "; allowed ");
+                        "cannot restore revision 4 with a --bump-revision of "
+                                + Long.MAX_VALUE
+                                + ": the resulting revision must not exceed ");
     }
 
     @Test
@@ -305,7 +307,7 @@ class KeyspaceBackupTest {
         try (SnapshotFile file = SnapshotFile.open(path)) {
             assertThatThrownBy(() -> file.digest(true))
                     .isInstanceOf(BoltException.class)
-                    .hasMessageContaining("found 512 bytes behind its last page; allowed 32");
+                    .hasMessageContaining("512 bytes follow its last page instead of 32");
             assertThat(file.digest(false)).hasSize(32);
         }
     }

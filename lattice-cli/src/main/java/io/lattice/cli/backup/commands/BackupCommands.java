@@ -31,7 +31,7 @@ public final class BackupCommands {
 
     @Command(
             name = "backup",
-            description = "Commands about the continuous backup.",
+            description = "Check, restore and prune the continuous backup.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class Backup extends ParentCommand {}
 }

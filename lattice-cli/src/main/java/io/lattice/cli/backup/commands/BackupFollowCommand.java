@@ -26,8 +26,8 @@ import picocli.CommandLine.Spec;
         name = "follow",
         sortOptions = false,
         description = {
-            "Keep an unused tenant of a running cluster equal to a backup, as a standby.",
-            "The tenant serves no clients until lattice tenant promote. This command may be ended and run again at any time."
+            "Keep a standby: continuously copy a backup into an unused tenant of a running cluster.",
+            "The tenant serves no clients until you run lattice tenant promote. You can stop this command and run it again at any time."
         })
 final class BackupFollowCommand implements Callable<Integer> {
 
@@ -50,22 +50,22 @@ final class BackupFollowCommand implements Callable<Integer> {
     @Option(
             names = "--into",
             paramLabel = "TENANT",
-            description = "The tenant in the cluster (default: the same name).")
+            description = "The tenant in the cluster that receives the data (default: the same name).")
     private @Nullable String into;
 
-    @Option(names = "--once", description = "End when the standby has all that the backup has.")
+    @Option(names = "--once", description = "Exit as soon as the standby has caught up with the backup.")
     private boolean once;
 
     @Option(
             names = "--start-over",
             description =
-                    "Replace the standby's data with the newest point of the backup, for example after a gap. It cannot be promoted during the copy.")
+                    "Replace the standby's data with the newest point of the backup, for example after a gap in the backup. The standby cannot be promoted while the data is copied.")
     private boolean startOver;
 
     @Option(
             names = {"--yes", "-y"},
             description =
-                    "With --start-over: give up the standby's data even if it is of another timeline, or newer than the backup.")
+                    "With --start-over: delete the standby's data even if it is from another timeline, or newer than the backup.")
     private boolean yes;
 
     @Mixin private SelectionOptions options = new SelectionOptions();
@@ -106,7 +106,7 @@ final class BackupFollowCommand implements Callable<Integer> {
             source.stopRetrying();
             standby.follow();
             out.printf(
-                    "lattice: tenant %s has been promoted, and follows the backup no longer%n",
+                    "lattice: tenant %s has been promoted, and no longer follows the backup%n",
                     importer.tenant());
         }
         return ExitCode.OK;

@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
         name = "list",
         sortOptions = false,
         description = {
-            "List the tenants and timelines of a backup, and the spans that can be restored.",
-            "It reads only the names of the objects. The timeline that began last comes last."
+            "List the tenants and timelines of a backup, and the ranges of revisions that can be restored.",
+            "A timeline is one continuous history of a tenant; the newest is listed last. Only the objects' names are read. To check their contents, run lattice backup verify."
         })
 final class BackupListCommand implements Callable<Integer> {
 
@@ -64,7 +64,7 @@ final class BackupListCommand implements Callable<Integer> {
                         "BASES",
                         "SEGMENTS",
                         "SIZE",
-                        "LIFE");
+                        "INCARNATION");
         BackupContents.Builder contents = BackupContents.newBuilder();
         try (Archive archive = source.open(environment)) {
             for (TenantArchive saved : Task.map(archive.tenants(tenant), archive::tenant)) {
@@ -78,14 +78,12 @@ final class BackupListCommand implements Callable<Integer> {
             }
             Owners owners = archive.owners();
             if (!owners.owner().isEmpty()) {
-                contents.addNotes("life " + owners.owner() + " owns the location");
+                contents.addNotes("cluster incarnation " + owners.owner() + " owns the location");
             }
             owners.contenders()
                     .forEach(life ->
                             contents.addNotes(
-                                    "life "
-                                            + life
-                                            + " has come back since it was succeeded, so a restore needs --life"));
+                                    "cluster incarnation " + life + " has come back after another one replaced it, so a restore needs --life to choose between them"));
         }
         PrintWriter out = spec.commandLine().getOut();
         OutputFormat.of(spec)

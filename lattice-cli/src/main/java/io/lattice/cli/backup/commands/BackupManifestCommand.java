@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
         name = "manifest",
         sortOptions = false,
         description =
-                "Print the newest manifest that a cluster with a control plane has saved, as a file for cp apply.")
+                "Print the newest control plane manifest in a backup, as a file for lattice cp apply.")
 final class BackupManifestCommand implements Callable<Integer> {
 
     private final Map<String, String> environment;
@@ -30,7 +30,7 @@ final class BackupManifestCommand implements Callable<Integer> {
     @Option(
             names = "--life",
             paramLabel = "ID",
-            description = "The life of the cluster (default: the location's owner).")
+            description = "The incarnation of the cluster whose manifest to print, as lattice backup list shows it (default: the one that owns the backup location).")
     private @Nullable String life;
 
     @Mixin private BackupSource source = new BackupSource();

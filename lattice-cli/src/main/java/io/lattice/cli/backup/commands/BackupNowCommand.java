@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         name = "now",
         sortOptions = false,
         description =
-                "Back up all acknowledged writes at once, and wait until they can be restored.")
+                "Back up all acknowledged writes now, and wait until they can be restored.")
 final class BackupNowCommand implements Callable<Integer> {
 
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
@@ -50,19 +50,19 @@ final class BackupNowCommand implements Callable<Integer> {
 
     @Option(
             names = "--base",
-            description = "Write a base too, which is a snapshot of the whole tenant.")
+            description = "Also write a base, which is a full snapshot of the tenant.")
     private boolean base;
 
     @Option(
             names = "--accept-change",
             description =
-                    "Continue with a new base, although the backup's folder is gone or the keyring was removed, replaced or set back.")
+                    "Continue the backup with a new full snapshot, although its folder is gone, or the keyring was removed or replaced by a different or older one.")
     private boolean acceptChange;
 
     @Option(
             names = "--take-over",
             description =
-                    "Make this cluster the owner of the location. Restores then take its data, and the backup of the former owner stops. Nothing is deleted.")
+                    "Claim the backup location for this cluster. Restores then use this cluster's data, and the backups of the cluster that owned the location fail. Nothing is deleted.")
     private boolean takeOver;
 
     @Mixin private ClusterConnection connection = new ClusterConnection();
@@ -92,7 +92,7 @@ final class BackupNowCommand implements Callable<Integer> {
                 BackupMark requested = cluster.admin(admin -> admin.requestBackup(request.build()));
                 if (takeOver && requested.getTakeOverRequest() != requested.getRequests()) {
                     throw new IOException(
-                            "--take-over: found a node of an older version for tenant %s; allowed upgraded nodes"
+                            "--take-over is not possible for tenant %s, because a node runs an older version of Lattice. Upgrade all nodes, and run the command again."
                                     .formatted(name));
                 }
                 waiting.put(name, requested);
@@ -110,7 +110,7 @@ final class BackupNowCommand implements Callable<Integer> {
             }
             if (tenant == null && status.getElsewhereCount() > 0) {
                 throw new IOException(
-                        "the tenants %s are not backed up, because their data is missing or their groups do not respond. `lattice status` says what to do"
+                        "the tenants %s were not backed up, because their data is missing or their Raft groups do not respond. Run `lattice status` to see what to do."
                                 .formatted(String.join(", ", status.getElsewhereList())));
             }
         }
@@ -139,7 +139,7 @@ final class BackupNowCommand implements Callable<Integer> {
         for (TenantBackup found : status.getTenantsList()) {
             String problem =
                     found.getState() == TenantBackup.State.EMPTY
-                            ? "it is empty here, whatever its backup holds"
+                            ? "it is empty in this cluster, so restores will give an empty tenant even if the backup has data for it"
                             : HostedTenant.problem(found.getMark());
             if (!problem.isEmpty() && names.contains(found.getTenant())) {
                 obstacles
@@ -153,11 +153,11 @@ final class BackupNowCommand implements Callable<Integer> {
         obstacles.forEach((text, tenants) ->
                 err.printf("lattice: warning: tenant %s: %s%n", String.join(", ", tenants), text));
         err.printf(
-                "lattice: a take-over stops the backup of any other cluster to %s, and restores then take this cluster's data%n",
+                "lattice: --take-over claims %s for this cluster. Any other cluster can then no longer back up there, and restores use this cluster's data.%n",
                 status.getTarget());
         err.flush();
         if (Confirmation.isAtTerminal()) {
-            confirmation.require("Take the location over?");
+            confirmation.require("Claim the backup location?");
         }
     }
 
@@ -166,7 +166,7 @@ final class BackupNowCommand implements Callable<Integer> {
             return List.of(tenant);
         }
         if (status.getTarget().isEmpty()) {
-            throw new IOException("continuous backup is off: the node has no backup.to");
+            throw new IOException("continuous backup is off, because backup.to is not set on this node. To turn it on, set backup.to on every node and restart the nodes.");
         }
         List<String> names = new ArrayList<>();
         for (TenantBackup found : status.getTenantsList()) {
@@ -187,7 +187,7 @@ final class BackupNowCommand implements Callable<Integer> {
                 && found.getState() == TenantBackup.State.EMPTY) {
             spec.commandLine()
                     .getOut()
-                    .printf("lattice: tenant %s has never stored anything%n", found.getTenant());
+                    .printf("lattice: tenant %s has never stored anything, so there is nothing to back up%n", found.getTenant());
             return true;
         }
         if (mark.getServedRequests() >= requested.getRequests()
@@ -214,7 +214,7 @@ final class BackupNowCommand implements Callable<Integer> {
         // The leader changes the mark before each upload.
         if (late && mark.getVersion() <= requested.getVersion()) {
             throw new IOException(
-                    "tenant %s: the leader has not begun within %s; check that every node has backup.to"
+                    "tenant %s: the leader has not started the backup within %s. Check that backup.to is set on every node."
                             .formatted(found.getTenant(), Durations.format(START_TIME_MAX)));
         }
         return false;

@@ -42,8 +42,8 @@ import picocli.CommandLine.Spec;
         name = "prune",
         sortOptions = false,
         description = {
-            "Delete what a retention no longer needs, including timelines that ended and tenants that were erased before it.",
-            "A cluster prunes its current timelines by itself."
+            "Delete the parts of a backup that are older than the retention, including ended timelines and erased tenants.",
+            "A running cluster prunes its current timelines automatically."
         })
 final class BackupPruneCommand implements Callable<Integer> {
 
@@ -63,14 +63,14 @@ final class BackupPruneCommand implements Callable<Integer> {
             names = "--retention",
             paramLabel = "TIME",
             description =
-                    "How far back everything stays restorable (default: what the cluster has recorded in the backup, or that of --config if it is longer).")
+                    "How far back restores must remain possible, such as 7d (default: the retention that the cluster has recorded in the backup, or the one in --config if that is longer).")
     private @Nullable String retention;
 
     @Option(
             names = "--timeline",
             paramLabel = "ID",
             description =
-                    "Delete this whole timeline of --tenant instead, whatever its age. The owner's current one is refused.")
+                    "Delete this whole timeline of --tenant instead, whatever its age. The timeline that the location's owner currently writes cannot be deleted.")
     private @Nullable String timelineId;
 
     @Option(names = "--dry-run", description = "Only show what would be deleted.")
@@ -133,7 +133,7 @@ final class BackupPruneCommand implements Callable<Integer> {
         Timeline timeline = saved.named(id);
         if (saved.isLiving(timeline)) {
             throw new IOException(
-                    "--timeline: found %s, the current timeline of life %s; allowed one that is erased or replaced. If another cluster is the one to keep, run `lattice backup now --take-over` there first"
+                    "cannot delete timeline %s: it is the current timeline of cluster incarnation %s. Only the timeline of an erased tenant, or one that has been replaced, can be deleted. If you want to keep another cluster instead, first run `lattice backup now --take-over` against that cluster."
                             .formatted(id, String.join(", ", saved.lives(timeline))));
         }
         return new Cut(saved, timeline, List.copyOf(timeline.objects()));
@@ -167,7 +167,7 @@ final class BackupPruneCommand implements Callable<Integer> {
                 && cut.saved.folder().lives(timeline.id()).isEmpty()
                 && !timeline.id().equals(cut.saved.all().getLast().id())) {
             out.printf(
-                    "  names no life, so its cluster may still be running. If it is not, delete it with --tenant %s --timeline %s%n",
+                    "  this timeline does not record which cluster wrote it, so that cluster may still be running. If it is not, delete the timeline with --tenant %s --timeline %s%n",
                     timeline.id().tenant(), timeline.id().id());
         }
     }
@@ -227,13 +227,13 @@ final class BackupPruneCommand implements Callable<Integer> {
                     .max(Comparator.naturalOrder())
                     .orElseThrow(() ->
                             new IOException(
-                                    "--retention: found nothing, and the backup records none; allowed the cluster's backup.retention, or its file as --config"));
+                                    "the retention is unknown, because the backup does not record one. Pass the cluster's backup.retention as --retention, or a node's configuration file as --config."));
         }
         Duration given = Durations.parse(retention);
         if (given == null || given.isZero()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--retention: found \"%s\"; allowed a time such as 12h or 7d"
+                    "invalid value \"%s\" for --retention: expected a duration above zero, such as 12h or 7d"
                             .formatted(retention));
         }
         return given;

@@ -7,6 +7,7 @@ import io.lattice.cli.backup.restore.Restore;
 import io.lattice.cli.backup.restore.RestoreClaim;
 import io.lattice.cli.backup.restore.RestoreTarget;
 import io.lattice.cli.backup.restore.ScratchCopy;
+import io.lattice.cli.backup.restore.Sentences;
 import io.lattice.cli.backup.restore.Standby;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.backup.restore.TenantRestore;
@@ -52,7 +53,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Restore a backup to its newest point, to a time or to a revision.",
-            "After a kill, run the same command again."
+            "If the command is interrupted, run it again with the same options."
         })
 final class BackupRestoreCommand implements Callable<Integer> {
 
@@ -65,7 +66,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             names = "--tenant",
             paramLabel = "NAME",
             description =
-                    "The tenant in the backup (default: all with --data-dir, else the only one).")
+                    "The tenant in the backup (default: all with --data-dir, otherwise the only one).")
     private @Nullable String tenant;
 
     @Option(
@@ -85,32 +86,32 @@ final class BackupRestoreCommand implements Callable<Integer> {
             names = "--at",
             paramLabel = "TIME",
             description =
-                    "The state when this second began: 2026-12-26T14:05:00Z, \"2026-12-26 14:05\", 14:05 or \"10m ago\".")
+                    "Restore the state at the start of this second: 2026-12-26T14:05:00Z, \"2026-12-26 14:05\", 14:05 or \"10m ago\".")
     private @Nullable String at;
 
     @Option(
             names = "--allow-older",
             description =
-                    "With --at: take the last saved state of a tenant whose backup ends before that time.")
+                    "With --at: if a tenant's backup ends before that time, restore its last saved state.")
     private boolean allowOlder;
 
     @Option(
             names = {"--revision", "--rev"},
             paramLabel = "N",
-            description = "The state right after this revision.")
+            description = "Restore the state right after this revision.")
     private @Nullable Long revision;
 
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
             description =
-                    "Make the paths.data_dir of a node of a new cluster. Without --only-voter, do the same on each node.")
+                    "Create the data directory (paths.data_dir) for a node of a new cluster. Without --only-voter, run the same restore on each node.")
     private @Nullable Path dataDirectory;
 
     @Option(
             names = "--only-voter",
             description =
-                    "With --data-dir and --group: let this node begin alone. The other members then join it with empty directories.")
+                    "With --data-dir and --group: let this node start as the only voter. The other members then join it with empty directories.")
     private boolean onlyVoter;
 
     @Option(
@@ -122,7 +123,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Write a snapshot that etcd and Lattice can restore.")
+            description = "Write a snapshot file that etcd and Lattice can restore.")
     private @Nullable Path output;
 
     @Option(
@@ -137,13 +138,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
             paramLabel = "NAME",
             split = ",",
             description =
-                    "With --data-dir: only the Raft groups that this node hosts (default: all).")
+                    "With --data-dir: restore only these Raft groups, which this node hosts (default: all).")
     private List<String> groups = new ArrayList<>();
 
     @Option(
             names = "--single-group",
             description =
-                    "With --data-dir: put all tenants into one group, for a drill or a cluster of another shape.")
+                    "With --data-dir: put all tenants into one Raft group, for a restore test or a cluster with different groups.")
     private boolean singleGroup;
 
     @Mixin private BumpOptions raising = new BumpOptions();
@@ -180,39 +181,39 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
     private void check() {
         if (Stream.of(dataDirectory, output, into).filter(Objects::nonNull).count() != 1) {
-            throw misused("exactly one of --data-dir, --output and --into is needed");
+            throw misused("pass exactly one of --data-dir, --output and --into to say where to restore to");
         }
         bump = raising.amount();
         boolean withoutAccess =
                 output != null && skipped.equals(List.of(StandaloneManifest.CATALOG));
         if (dataDirectory == null
                 && (singleGroup || !groups.isEmpty() || (!skipped.isEmpty() && !withoutAccess))) {
-            throw misused("--group, --single-group and --skip-tenant go with --data-dir only");
+            throw misused("--group, --single-group and --skip-tenant can only be used with --data-dir");
         }
         if (ifClusterLost && dataDirectory == null) {
-            throw misused("--if-cluster-lost goes with --data-dir only");
+            throw misused("--if-cluster-lost can only be used with --data-dir");
         }
         if (onlyVoter
                 && (dataDirectory == null || ifClusterLost || (groups.isEmpty() && !singleGroup))) {
             throw misused(
-                    "--only-voter needs --data-dir and --group or --single-group, and cannot be used with --if-cluster-lost");
+                    "--only-voter needs --data-dir and either --group or --single-group, and cannot be used with --if-cluster-lost");
         }
         if (allowOlder && at == null) {
-            throw misused("--allow-older goes with --at only");
+            throw misused("--allow-older can only be used with --at");
         }
         if (source.file() != null && (into == null || at != null || revision != null)) {
             throw misused(
-                    "--from: found a file; allowed a folder or a bucket. A snapshot goes with --into alone, or with lattice snapshot restore");
+                    "--from names a file, not a backup folder or bucket. To restore a snapshot file, use --into without --at or --revision, or run `lattice snapshot restore`.");
         }
     }
 
     private RestoreTarget target() {
         if (at != null && revision != null) {
-            throw misused("--at and --revision: found both; allowed one of them");
+            throw misused("--at and --revision cannot be used together");
         }
         if (revision != null) {
             if (revision < 1) {
-                throw misused("--revision: found " + revision + "; allowed 1 or more");
+                throw misused("invalid value \"" + revision + "\" for --revision: expected 1 or more");
             }
             return new RestoreTarget.Revision(revision);
         }
@@ -242,11 +243,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
         Path own = node.paths().dataDir().toAbsolutePath().normalize();
         if (!own.equals(directory.toAbsolutePath().normalize())) {
             throw misused(
-                    "--data-dir: found %s; allowed the node's paths.data_dir, %s"
+                    "--data-dir %s differs from paths.data_dir in the node's configuration, which is %s. With --if-cluster-lost, both must name the same directory."
                             .formatted(directory, own));
         }
         if (RestoreClaim.hasData(directory) || RestoreClaim.hasData(node.paths().walDir())) {
-            return List.of("nothing is restored, because this node has data");
+            return List.of("nothing was restored, because this node already has data");
         }
         try (LostCluster lost = new LostCluster(node)) {
             if (lost.confirm(text -> spec.commandLine().getErr().println("lattice: " + text))) {
@@ -254,7 +255,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             }
         }
         RestoreClaim.discardUnfinished(directory);
-        return List.of("nothing is restored, because the cluster is running");
+        return List.of("nothing was restored, because the cluster is running");
     }
 
     private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)
@@ -283,8 +284,11 @@ final class BackupRestoreCommand implements Callable<Integer> {
         if (FileTrees.exists(file)
                 || !FileTrees.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
             throw new IOException(
-                    "--output: found %s; allowed a new file in a directory that exists"
-                            .formatted(file));
+                    FileTrees.exists(file)
+                            ? "the --output file %s already exists. Choose another name, or move it away."
+                                    .formatted(file)
+                            : "cannot write the --output file %s: its directory does not exist"
+                                    .formatted(file));
         }
         try (Archive archive = open()) {
             String name = archive.onlyTenant(tenant);
@@ -294,7 +298,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             if (erasure != null) {
                 progress.warn(
                         erasure.describe()
-                                + ", so the file holds the data of a former owner of that name");
+                                + ", so the file holds the erased tenant's data, and not that of any later tenant with the same name");
             }
             requireBump(bump, name, restore.revision(), saved.highestRevision(), "");
             Map<String, String> carried = new HashMap<>(accessOf(archive, name));
@@ -324,8 +328,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
             return newest == null ? Map.of() : newest.snapshotAccess(name);
         } catch (IOException e) {
             throw new IOException(
-                    "%s. For a snapshot whose restore admits every certificate, add --skip-tenant %s"
-                            .formatted(e.getMessage(), catalog),
+                    Sentences.join(
+                            e.getMessage(),
+                            "To write the snapshot without the catalog's access rules, add --skip-tenant %s. A cluster restored from it then accepts every client certificate, including revoked ones."
+                                    .formatted(catalog)),
                     e);
         }
     }
@@ -337,7 +343,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
         long gap = highest - restored;
         if (bump > 0 && bump <= gap) {
             throw new IOException(
-                    "--bump-revision: found %d; allowed more than %d, because tenant %s is restored at revision %d and has reached %d before. Give --bump-revision %d to keep the same margin%s"
+                    "--bump-revision %d is too small: it must be more than %d, because tenant %s is restored at revision %d but had already reached revision %d. To keep the same margin above that revision, pass --bump-revision %d%s."
                             .formatted(bump, gap, tenant, restored, highest, gap + bump, advice));
         }
     }
@@ -401,14 +407,14 @@ final class BackupRestoreCommand implements Callable<Integer> {
             }
             if (!arriving) {
                 throw new IOException(
-                        "--into: the tenant %s was already restored from this source, and is at revision %d; allowed a tenant that was never used"
+                        "tenant %s has already been restored from this source, and is at revision %d. To restore again, pass a tenant that has never been used to --into."
                                 .formatted(name, importer.revision()));
             }
             long gap = highest - importer.revision();
             boolean tooSmall = bump > 0 && bump <= gap;
             if (tooSmall) {
                 progress.warn(
-                        "the tenant has reached revision %d before, so --bump-revision counts from there"
+                        "the tenant had already reached revision %d, so --bump-revision is added to that revision instead of the restored one"
                                 .formatted(highest));
             }
             importer.open(tooSmall ? gap + bump : bump);

@@ -40,39 +40,39 @@ public final class BackupSource {
     @Option(
             names = "--from",
             paramLabel = "URL",
-            description = "The backup: s3://bucket/prefix or a folder, as in backup.to.")
+            description = "The backup location, as in backup.to: s3://bucket/prefix or a folder.")
     private @Nullable String from;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
             description =
-                    "A node's configuration, whose sections backup and encryption are the defaults of these options.")
+                    "A node's configuration file. Its [backup] and [encryption] sections supply the defaults for these options.")
     private @Nullable Path config;
 
-    @Option(names = "--s3-endpoint", paramLabel = "URL", description = "As backup.s3_endpoint.")
+    @Option(names = "--s3-endpoint", paramLabel = "URL", description = "The URL of the S3 server, as in backup.s3_endpoint.")
     private @Nullable String s3Endpoint;
 
-    @Option(names = "--s3-region", paramLabel = "REGION", description = "As backup.s3_region.")
+    @Option(names = "--s3-region", paramLabel = "REGION", description = "The bucket's region, as in backup.s3_region.")
     private @Nullable String s3Region;
 
     @Option(
             names = "--s3-path-style",
             arity = "0..1",
             paramLabel = "true|false",
-            description = "As backup.s3_path_style.")
+            description = "Put the bucket's name in the URL's path instead of the host name, as in backup.s3_path_style.")
     private @Nullable Boolean s3PathStyle;
 
-    @Option(names = "--s3-ca", paramLabel = "FILE", description = "As backup.s3_ca_path.")
+    @Option(names = "--s3-ca", paramLabel = "FILE", description = "The CA certificates for verifying the S3 server, as in backup.s3_ca_path.")
     private @Nullable Path s3Ca;
 
     @Option(
             names = "--s3-credentials",
             paramLabel = "FILE",
-            description = "As backup.s3_credentials_path.")
+            description = "An AWS credentials file, as in backup.s3_credentials_path.")
     private @Nullable Path s3Credentials;
 
-    @Option(names = "--s3-instance-credentials", description = "As backup.s3_instance_credentials.")
+    @Option(names = "--s3-instance-credentials", description = "Allow credentials from the instance metadata service, as in backup.s3_instance_credentials.")
     private boolean s3InstanceCredentials;
 
     @Option(
@@ -90,7 +90,7 @@ public final class BackupSource {
     @Option(
             names = "--allow-plain",
             description =
-                    "Read unencrypted objects although there is a keyring. Anybody who can write to the location can forge those.")
+                    "Also read unencrypted objects when a keyring is given. Anybody who can write to the backup location can forge such objects.")
     private boolean allowsPlain;
 
     @Option(
@@ -138,7 +138,7 @@ public final class BackupSource {
     /// Returns where the keyring comes from, or null if there is none.
     @Nullable KeyringSource keyring(Map<String, String> environment) throws IOException {
         if (keyringFile != null && keyringCommand != null) {
-            throw misused("--keyring and --keyring-command: found both; allowed one of them");
+            throw misused("--keyring and --keyring-command cannot be used together");
         }
         if (keyringFile != null) {
             return new KeyringSource.File(keyringFile);
@@ -183,9 +183,11 @@ public final class BackupSource {
                 from != null ? Location.parse(from) : defaults == null ? null : defaults.to();
         if (location == null) {
             throw misused(
-                    "--from: found %s; allowed %s, or --config with backup.to"
-                            .formatted(
-                                    from == null ? "nothing" : '"' + from + '"', Location.ALLOWED));
+                    from == null
+                            ? "no backup location was given. Pass --from with %s, or --config with a node's configuration file that sets backup.to."
+                                    .formatted(Location.ALLOWED)
+                            : "invalid value \"%s\" for --from: expected %s"
+                                    .formatted(from, Location.ALLOWED));
         }
         return location;
     }
@@ -195,7 +197,7 @@ public final class BackupSource {
                 s3Endpoint == null ? defaults.endpoint() : S3Options.parseEndpoint(s3Endpoint);
         if (s3Endpoint != null && endpoint == null) {
             throw misused(
-                    "--s3-endpoint: found \"%s\"; allowed %s"
+                    "invalid value \"%s\" for --s3-endpoint: expected %s"
                             .formatted(s3Endpoint, S3Options.ENDPOINT_ALLOWED));
         }
         return new S3Options(

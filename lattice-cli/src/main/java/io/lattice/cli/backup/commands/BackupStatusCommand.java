@@ -28,7 +28,7 @@ import picocli.CommandLine.ExitCode;
         name = "status",
         sortOptions = false,
         description = {
-            "Show how far the backup of each tenant has come.",
+            "Show how up to date the backup of each tenant is.",
             "The exit status is 1 if the backup is off, or if a tenant's data is not being backed up."
         })
 final class BackupStatusCommand extends ClusterCommand {
@@ -54,7 +54,7 @@ final class BackupStatusCommand extends ClusterCommand {
         for (TenantBackup tenant : status.getTenantsList()) {
             if (TimeMarks.isFuture(tenant.getChangedSecond(), status.getSecond())) {
                 err().printf(
-                                "lattice: warning: tenant %s: a leader's clock said %s. Until then, newer points can be restored only by revision%n",
+                                "lattice: warning: tenant %s: a leader's clock was ahead, and dated a change %s. Until that time, newer changes can be restored only with --revision, not with --at. Check the nodes' clocks.%n",
                                 tenant.getTenant(), Moments.format(tenant.getChangedSecond()));
             }
         }
@@ -74,7 +74,7 @@ final class BackupStatusCommand extends ClusterCommand {
                 .distinct()
                 .forEach(location ->
                         err().printf(
-                                        "lattice: warning: the newest changes of some tenants were saved to %s, which is not this node's backup.to. `lattice status` compares the nodes%n",
+                                        "lattice: warning: the newest changes of some tenants were saved to %s, which differs from this node's backup.to. Run `lattice status` to compare backup.to on all nodes.%n",
                                         VisibleText.line(location)));
     }
 
@@ -82,7 +82,7 @@ final class BackupStatusCommand extends ClusterCommand {
         out.println(
                 "Backup to: " + (status.getTarget().isEmpty() ? "nowhere" : status.getTarget()));
         if (!status.getClusterLife().isEmpty()) {
-            out.println("Life of this cluster: " + status.getClusterLife());
+            out.println("Incarnation of this cluster: " + status.getClusterLife());
         }
         Table table =
                 new Table(
@@ -125,24 +125,24 @@ final class BackupStatusCommand extends ClusterCommand {
                         case OK, EMPTY, ARRIVING -> "";
                         case FAILING -> HostedTenant.problem(tenant.getMark());
                         case NO_BASE ->
-                                "its newest revisions cannot be restored until a base is written";
+                                "its newest revisions cannot be restored until the leader has written a full snapshot (a base)";
                         case WAITING_FOR_UPGRADE ->
-                                "not every member runs a version with backups yet";
-                        case UNRECOGNIZED -> "this command is too old for the cluster";
+                                "its backup starts only when all members run a version that supports backups. Finish the upgrade.";
+                        case UNRECOGNIZED -> "this lattice command is too old to understand the backup's state. Use the version that the cluster runs.";
                     };
             if (!problem.isEmpty() && !status.getTarget().isEmpty()) {
                 problems.add("tenant " + tenant.getTenant() + ": " + problem);
             }
         }
         if (status.getTarget().isEmpty()) {
-            problems.add("continuous backup is off: the node has no backup.to");
+            problems.add("continuous backup is off, because backup.to is not set on this node. To turn it on, set backup.to on every node and restart the nodes.");
         }
         status.getElsewhereList()
                 .forEach(name ->
                         problems.add(
                                 "tenant "
                                         + name
-                                        + ": its group has not responded; see `lattice status`"));
+                                        + ": the state of its backup is unknown, because its Raft group did not respond. Run `lattice status` to see why."));
         return problems;
     }
 

@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
         name = "verify",
         sortOptions = false,
         description = {
-            "Read every object of a backup, and check its hash and its link to the one before.",
-            "The exit status is 1 if an object is damaged or missing, or if the timelines of two clusters compete."
+            "Read every object of a backup, and check its hash and that it continues the previous object.",
+            "The exit status is 1 if an object is damaged or missing, or if two clusters have written conflicting histories to the backup."
         })
 final class BackupVerifyCommand implements Callable<Integer> {
 
@@ -67,7 +67,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
             if (!lost.isEmpty()) {
                 report(
                         TimelineRoster.describe(lost)
-                                + ". If a folder was deleted on purpose, delete its notes there too");
+                                + ". If you deleted a folder on purpose, delete those entries too.");
             }
             for (List<String> names : Lists.partition(present, LISTED_TENANTS_MAX)) {
                 List<Timeline> timelines = new ArrayList<>();
@@ -110,7 +110,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
             spec.commandLine()
                     .getOut()
                     .printf(
-                            "%s: %d objects, not verified, because a key is missing%n",
+                            "%s: %d objects, not verified, because an encryption key is missing%n",
                             timeline.id(), timeline.objects().size());
             return;
         }

@@ -7,6 +7,7 @@ import io.lattice.cli.backup.restore.DataDirectory;
 import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.backup.restore.Restore;
 import io.lattice.cli.backup.restore.RestoreTarget;
+import io.lattice.cli.backup.restore.Sentences;
 import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
@@ -38,7 +39,7 @@ final class DirectoryRestore {
     private static final String CATALOG = StandaloneManifest.CATALOG;
     private static final String FIRST = StandaloneManifest.GROUP;
     private static final String UNKNOWN_ACCESS =
-            ". The revoked certificates are unknown: start the nodes with admin.identities and tenants.default_tenant_open = false";
+            "It is therefore unknown which client certificates were revoked. To keep them out, start the nodes with admin.identities set and with tenants.default_tenant_open = false.";
 
     private final Archive archive;
     private final Choice choice;
@@ -90,12 +91,12 @@ final class DirectoryRestore {
             placeWithOwner(found, catalog, planned != null);
         }
         if (byGroup.isEmpty()) {
-            throw new IOException("found nothing to restore: " + String.join("; ", report));
+            throw new IOException("there is nothing to restore: " + String.join("; ", report.stream().map(Sentences::clause).toList()));
         }
         if (!choice.groups.isEmpty()) {
             if (Collections.disjoint(choice.groups, byGroup.keySet())) {
                 throw new IOException(
-                        "--group: found %s; allowed groups that the backup has: %s"
+                        "the backup has none of the groups %s given in --group. It has the groups %s."
                                 .formatted(choice.groups, byGroup.keySet()));
             }
             byGroup.keySet().retainAll(choice.groups);
@@ -130,10 +131,10 @@ final class DirectoryRestore {
         }
         if (copy) {
             report.add(
-                    "a cluster with merged groups or only some tenants is a copy, which leaves this backup alone. If it is no drill but replaces the original, run `lattice recover` after its start");
+                    "because its groups are merged or it has only some tenants, the restored cluster counts as a copy and will not write to this backup. If it is not a test but replaces the original cluster, start it and then run `lattice recover`.");
         } else if (archive.owners().owner().isEmpty()) {
             report.add(
-                    "the backup names no owner, so a restored cluster writes to this location only after `lattice backup now --take-over`. Run that if it replaces the original");
+                    "the backup does not record which cluster owns it, so the restored cluster will not write to this location yet. If it replaces the original cluster, start it and then run `lattice backup now --take-over`.");
         }
         return report;
     }
@@ -154,8 +155,9 @@ final class DirectoryRestore {
             return owners;
         } catch (IOException e) {
             throw new IOException(
-                    e.getMessage()
-                            + ". Add --former-owner to give each tenant's data to whoever has its name now",
+                    Sentences.join(
+                            e.getMessage(),
+                            "To restore without checking whether a tenant's name was reused, add --former-owner. Each tenant's data then goes to whichever tenant has its name now."),
                     e);
         }
     }
@@ -168,7 +170,7 @@ final class DirectoryRestore {
                         .toList();
         if (!needed.isEmpty()) {
             throw new IOException(
-                    "%s. To restore the rest, add --skip-tenant %s"
+                    "%s. To restore the rest, add --skip-tenant %s."
                             .formatted(TimelineRoster.describe(needed), String.join(",", needed)));
         }
     }
@@ -186,7 +188,7 @@ final class DirectoryRestore {
             choice.skipped.forEach(absent::remove);
             if (!absent.isEmpty()) {
                 report.add(
-                        "the backup has no data of these tenants of its catalog: "
+                        "these tenants are defined in the catalog, but the backup has no data for them: "
                                 + String.join(", ", absent));
             }
         }
@@ -195,9 +197,8 @@ final class DirectoryRestore {
             for (Found found : restores) {
                 if (!found.restore.tenantId().isEmpty()) {
                     progress.warn(
-                            "the backup lacks the catalog or manifest that defined tenant "
-                                    + found.restore.timeline().tenant()
-                                    + UNKNOWN_ACCESS);
+                            "the backup lacks the catalog or manifest that defined tenant %s. %s"
+                                    .formatted(found.restore.timeline().tenant(), UNKNOWN_ACCESS));
                     return;
                 }
             }
@@ -232,7 +233,7 @@ final class DirectoryRestore {
         if (!choice.skipped.stream().allMatch(name -> saved.contains(name) || lost.contains(name))
                 || wanted.isEmpty()) {
             throw new IOException(
-                    "--skip-tenant: found %s; allowed some of %s, but not all"
+                    "invalid value %s for --skip-tenant: expected tenants that the backup has (%s), with at least one left to restore"
                             .formatted(choice.skipped, saved));
         }
         return wanted;
@@ -248,7 +249,7 @@ final class DirectoryRestore {
                             instanceof Failed(var cause)
                     ? cause
                     : new IOException(
-                            "found only erased tenants; allowed an earlier --at, or one of them as --tenant");
+                            "there is nothing to restore, because all tenants in the backup were erased. Pass --at with a time before the erasure, or name an erased tenant with --tenant.");
         }
         return plans;
     }
@@ -268,7 +269,7 @@ final class DirectoryRestore {
         Map<String, Found> restores = new LinkedHashMap<>();
         for (Map.Entry<String, Planned> plan : plans.entrySet()) {
             switch (plan.getValue()) {
-                case LeftOut(var reason) -> report.add(reason + ", and is left out");
+                case LeftOut(var reason) -> report.add(reason + ", so it is not restored");
                 case Found found -> restores.put(plan.getKey(), found);
                 case Failed _ -> throw failure(plans);
             }
@@ -279,13 +280,14 @@ final class DirectoryRestore {
     private static IOException failure(Map<String, Planned> plans) {
         IOException first = Iterables.filter(plans.values(), Failed.class).iterator().next().cause;
         return new IOException(
-                "%s. To restore only the other tenants, add --skip-tenant %s"
-                        .formatted(
-                                first.getMessage(),
-                                String.join(
-                                        ",",
-                                        Maps.filterValues(plans, Failed.class::isInstance)
-                                                .keySet())),
+                Sentences.join(
+                        first.getMessage(),
+                        "To restore only the other tenants, add --skip-tenant %s."
+                                .formatted(
+                                        String.join(
+                                                ",",
+                                                Maps.filterValues(plans, Failed.class::isInstance)
+                                                        .keySet()))),
                 first);
     }
 
@@ -320,7 +322,7 @@ final class DirectoryRestore {
         TenantArchive saved = archive.tenant(name);
         try {
             if (choice.tenant == null && saved.isForeign()) {
-                return new LeftOut("tenant " + name + " has only timelines of another cluster");
+                return new LeftOut("tenant " + name + " was backed up only by another cluster");
             }
             ErasureMark erasure = choice.tenant == null ? saved.erasureBefore(target) : null;
             if (erasure != null) {
@@ -355,16 +357,18 @@ final class DirectoryRestore {
         } catch (IOException e) {
             if (!skipped) {
                 throw new IOException(
-                        "%s. To restore without the catalog, add --skip-tenant %s"
-                                .formatted(e.getMessage(), CATALOG),
+                        Sentences.join(
+                                e.getMessage(),
+                                "To restore without the catalog (the definitions of the tenants), add --skip-tenant %s."
+                                        .formatted(CATALOG)),
                         e);
             }
-            progress.warn(e.getMessage() + UNKNOWN_ACCESS);
+            progress.warn(Sentences.join(e.getMessage(), UNKNOWN_ACCESS));
             return null;
         }
         if (skipped) {
             catalog.keepOnlyAccess();
-            report.add("of the catalog, only the administrators and the revocations are kept");
+            report.add("the catalog is skipped: only its administrators and its revoked certificates are restored");
         } else if (choice.singleGroup) {
             catalog.mergeGroups();
         }
@@ -389,16 +393,14 @@ final class DirectoryRestore {
         String doubt;
         if (saved != null && !saved.getId().equals(restore.tenantId())) {
             doubt =
-                    "the catalog has another tenant "
-                            + name
-                            + " than the one that wrote this backup";
+                    "the backup of tenant " + name + " was written by a different tenant than the one that has this name in the catalog";
         } else if (saved != null && (sameMoment || !saved.getId().isEmpty())) {
             doubt = null;
         } else if (saved == null && catalog != null && !catalog.savedTenants().isEmpty()) {
             doubt = fromFiles ? "the catalog has no tenant " + name : null;
             if (!fromFiles) {
                 report.add(
-                        "the catalog has no tenant %1$s, so its data is served only after `lattice tenant create %1$s --keep-data`"
+                        "the catalog does not define tenant %1$s, so its data is restored but not served. To serve it, run `lattice tenant create %1$s --keep-data`."
                                 .formatted(name));
             }
         } else {
@@ -406,11 +408,11 @@ final class DirectoryRestore {
             doubt = archive.selection().formerOwner() ? null : found.saved.formerOwnership(restore);
         }
         if (doubt != null && !archive.selection().formerOwner()) {
-            String advice = ". Add --former-owner to give that data to whoever has the name now";
+            String advice = ". To give that data to whichever tenant has the name now, add --former-owner.";
             if (choice.tenant != null) {
-                throw new IOException(doubt + advice);
+                throw new IOException(Sentences.clause(doubt) + advice);
             }
-            report.add(doubt + ", so its data is left out" + advice);
+            report.add(Sentences.clause(doubt) + ", so its data is not restored" + advice);
             return;
         }
         if (document != null) {

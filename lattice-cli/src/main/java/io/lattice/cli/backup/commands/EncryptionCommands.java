@@ -31,13 +31,13 @@ final class EncryptionCommands {
 
     @Command(
             name = "keyring",
-            description = "Commands that create and rotate the keys of encrypted backups.",
+            description = "Create and rotate the keys that encrypt backups.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class Keyrings extends ParentCommand {}
 
     @Command(
             name = "encryption",
-            description = "Another name for keyring status, use and retire.",
+            description = "An alias for lattice keyring status, use and retire.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class Encryption extends ParentCommand {}
 }

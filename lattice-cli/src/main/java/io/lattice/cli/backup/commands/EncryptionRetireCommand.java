@@ -48,7 +48,7 @@ final class EncryptionRetireCommand implements Callable<Integer> {
         if (!(source.keyring(environment) instanceof KeyringSource.File(Path file))) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--keyring: found no file; allowed the keyring file to change");
+                    "no keyring file was given. Pass the file from which to remove the key with --keyring; --keyring-command cannot be used here.");
         }
         Keyring keyring = KeyringFile.read(file);
         String id = keyring.requireId(key);
@@ -60,14 +60,14 @@ final class EncryptionRetireCommand implements Callable<Integer> {
             // The wrong backup would let any key pass as unused.
             if (Collections.disjoint(uses.keyIds(), remaining)) {
                 throw new IOException(
-                        "--from: found no object with a key of %s at %s; allowed the backup that this keyring encrypts"
+                        "the key was not removed: none of the remaining keys in %s is used by the backup in %s, so this may be the wrong backup. Pass the backup that this keyring encrypts with --from."
                                 .formatted(file, stored.location()));
             }
         }
         var _ = KeyringFile.edit(file, old -> old.without(id));
         PrintWriter out = spec.commandLine().getOut();
         out.printf("lattice: removed key %s from %s%n", id, file);
-        out.println("Give the file to all nodes.");
+        out.println("Copy the file to all nodes.");
         return ExitCode.OK;
     }
 
@@ -75,14 +75,14 @@ final class EncryptionRetireCommand implements Callable<Integer> {
         List<KeyUses.Use> needing = uses.of(id);
         if (!needing.isEmpty()) {
             throw new IOException(
-                    "key %s stays, because %d objects need it; lattice encryption status shows until when"
+                    "key %s was not removed, because %d objects need it to be decrypted. Run `lattice encryption status` to see until when the backup keeps them."
                             .formatted(
                                     id,
                                     needing.stream().mapToInt(use -> use.objects().size()).sum()));
         }
         if (!uses.unreadable().isEmpty()) {
             throw new IOException(
-                    "key %s stays, because an object may need it: %s"
+                    "key %s was not removed, because an unreadable object of the backup may need it: %s"
                             .formatted(id, uses.unreadable().getFirst()));
         }
     }

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "List the keys, and show which objects of a backup need each of them, and until when.",
-            "It exits with 1 if an object needs a key that the keyring lacks, or if its key cannot be told."
+            "The exit status is 1 if an object needs a key that is not in the keyring, or if an object's key cannot be determined."
         })
 final class EncryptionStatusCommand implements Callable<Integer> {
 
@@ -57,7 +57,7 @@ final class EncryptionStatusCommand implements Callable<Integer> {
         List<String> problems = new ArrayList<>(uses.unreadable());
         for (String id : uses.keyIds()) {
             if (keyring != null && !id.equals(KeyUses.PLAIN) && !keyring.ids().contains(id)) {
-                problems.add("objects need key %s, which the keyring lacks".formatted(id));
+                problems.add("objects of the backup are encrypted with key %s, which is not in the keyring. They cannot be restored without a keyring that has this key.".formatted(id));
             }
         }
         EncryptionKeys keys = describe(keyring, uses).addAllProblems(problems).build();

@@ -17,8 +17,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "use",
         description = {
-            "Make a key of a keyring the one that encrypts new objects.",
-            "All nodes and standbys should have the key already."
+            "Make a key the active one, which encrypts new objects of the backup.",
+            "First make sure that all nodes and standbys have the key."
         })
 final class EncryptionUseCommand implements Callable<Integer> {
 
@@ -35,7 +35,7 @@ final class EncryptionUseCommand implements Callable<Integer> {
         Keyring keyring = KeyringFile.edit(file, old -> old.withActive(key));
         PrintWriter out = spec.commandLine().getOut();
         out.printf("lattice: key %s is active in %s%n", keyring.activeId(), file);
-        out.println("Give the file to all nodes. They need no restart.");
+        out.println("Copy the file to all nodes. They need no restart.");
         return ExitCode.OK;
     }
 }

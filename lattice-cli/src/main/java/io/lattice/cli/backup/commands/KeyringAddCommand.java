@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
         name = "add",
         description = {
             "Create a keyring with one random key, or add a key to a keyring.",
-            "The first key is active. A further key becomes active by lattice encryption use."
+            "The first key is active immediately. To activate a later key, run lattice encryption use."
         })
 final class KeyringAddCommand implements Callable<Integer> {
 
@@ -33,19 +33,19 @@ final class KeyringAddCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         if (id.equals(keyring.activeId())) {
             out.printf("lattice: created %s with the active key %s%n", file, id);
-            out.println("Give the file to all nodes, and name it in encryption.keyring_path.");
+            out.println("Copy the file to all nodes, and set encryption.keyring_path to its path.");
         } else {
             out.printf(
                     "lattice: added key %s to %s; key %s stays active%n",
                     id, file, keyring.activeId());
             out.printf(
-                    "Give the file to all nodes, and then run: lattice encryption use %s --keyring %s%n",
+                    "Copy the file to all nodes, and then run: lattice encryption use %s --keyring %s%n",
                     id, file);
         }
         spec.commandLine()
                 .getErr()
                 .println(
-                        "lattice: warning: without this file, the backups are lost. Keep a copy of it apart from the nodes and the backups.");
+                        "lattice: warning: without this file, the encrypted backups cannot be restored. Keep a copy of it somewhere other than the nodes and the backups.");
         return ExitCode.OK;
     }
 }

@@ -14,19 +14,19 @@ final class SelectionOptions {
             names = "--life",
             paramLabel = "ID",
             description =
-                    "The life of a cluster whose data is wanted, as lattice backup list shows it (default: the location's owner).")
+                    "The incarnation of the cluster whose data to use, as lattice backup list shows it. Each restore or forced recovery of a cluster starts a new incarnation (default: the one that owns the backup location).")
     private @Nullable String life;
 
     @Option(
             names = "--skip-timeline",
             paramLabel = "ID",
             split = ",",
-            description = "Disregard these timelines.")
+            description = "Ignore these timelines.")
     private List<String> skipped = new ArrayList<>();
 
     @Option(
             names = "--former-owner",
-            description = "Give a tenant the data of an erased or earlier tenant of the same name.")
+            description = "Allow a tenant to receive the data of an erased or earlier tenant with the same name.")
     private boolean formerOwner;
 
     Selection selection() {

@@ -1,6 +1,7 @@
 package io.lattice.cli.backup.commands;
 
 import io.lattice.cli.backup.restore.Selection;
+import io.lattice.cli.backup.restore.Sentences;
 import io.lattice.cli.backup.undo.Deletions;
 import io.lattice.cli.backup.undo.Goal;
 import io.lattice.cli.backup.undo.Plan;
@@ -38,8 +39,8 @@ import picocli.CommandLine.Spec;
         name = "undo",
         sortOptions = false,
         description = {
-            "Give keys their old values back while the cluster runs.",
-            "It shows its plan and asks. Old values come from the history or, if that is compacted, from the backup. After a kill, run it again with the revision that its plan has named."
+            "Restore the earlier values of keys while the cluster keeps running.",
+            "The command shows its plan and asks for confirmation. Earlier values come from the cluster's history or, if that is compacted, from the backup. If the command is interrupted, run it again with the revision that its plan printed."
         },
         footer = {
             "",
@@ -65,13 +66,13 @@ final class UndoCommand implements Callable<Integer> {
             names = {"--to", "--at"},
             paramLabel = "TIME",
             description =
-                    "Reverse all changes since this second began: 2026-12-26T14:05:00Z, \"2026-12-26 14:05\", 14:05 or \"10m ago\". Newer keys are deleted.")
+                    "Reverse all changes since the start of this second: 2026-12-26T14:05:00Z, \"2026-12-26 14:05\", 14:05 or \"10m ago\". Keys created since then are deleted.")
     private @Nullable String to;
 
     @Option(
             names = "--to-revision",
             paramLabel = "N",
-            description = "Reverse all changes after this revision. Newer keys are deleted.")
+            description = "Reverse all changes after this revision. Keys created since then are deleted.")
     private @Nullable Long toRevision;
 
     @Option(
@@ -95,12 +96,12 @@ final class UndoCommand implements Callable<Integer> {
     @Option(
             names = "--include-leased",
             description =
-                    "Also write keys that have or would get a living lease. This can break locks and elections.")
+                    "Also write keys that are, or would be, attached to an active lease. This can break locks and elections.")
     private boolean includesLeased;
 
     @Option(
             names = "--former-owner",
-            description = "Allow a --timeline of an earlier tenant of this name.")
+            description = "Allow a --timeline that belongs to an earlier tenant with the same name.")
     private boolean formerOwner;
 
     @Option(names = "--dry-run", description = "List every key of the plan, and change nothing.")
@@ -130,7 +131,9 @@ final class UndoCommand implements Callable<Integer> {
         } catch (EtcdException e) {
             if (e.is(Refusal.PERMISSION_DENIED)) {
                 throw new IOException(
-                        e.reason() + "; give a --prefix that this user may read and write", e);
+                        Sentences.join(
+                                e.reason(), "Pass a --prefix that this user may read and write."),
+                        e);
             }
             throw e;
         }
@@ -144,7 +147,7 @@ final class UndoCommand implements Callable<Integer> {
         if (given != 1) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--revision, --to, --to-revision and --list: found %d of them; allowed exactly one"
+                    "pass exactly one of --revision, --to, --to-revision and --list (%d were given)"
                             .formatted(given));
         }
         if (revision != null) {

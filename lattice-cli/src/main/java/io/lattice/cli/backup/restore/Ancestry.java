@@ -34,7 +34,7 @@ record Ancestry(Archive archive) {
             return differ(earlier, later, start);
         } catch (IOException e) {
             throw new IOException(
-                    "cannot tell whether %s belongs to the same tenant as %s, which --former-owner leaves unchecked: %s"
+                    "cannot check whether timeline %s belongs to the same tenant as timeline %s (--former-owner skips this check): %s"
                             .formatted(later.id(), earlier.id(), e.getMessage()),
                     e);
         }

@@ -14,6 +14,7 @@ import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.server.config.NameDistance;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.Closeable;
@@ -92,7 +93,7 @@ public final class Archive implements Closeable {
                 && !owners.lives().contains(life)
                 && !owners.contenders().contains(life)) {
             throw new IOException(
-                    "--life: found %s; allowed %s, or one that has owned the location: %s"
+                    "invalid value \"%s\" for --life: expected \"%s\", or a cluster incarnation that has owned this backup location: %s"
                             .formatted(life, Selection.UNKNOWN, owners.lives()));
         }
         return owners;
@@ -103,7 +104,7 @@ public final class Archive implements Closeable {
         List<String> contenders = owners().contenders();
         if (selection.life() == null && !contenders.isEmpty()) {
             throw new IOException(
-                    "life %1$s has succeeded life %2$s, which has come back since, so their timelines compete. Choose a cluster with --life %1$s or --life %2$s, or run `lattice backup now --take-over` on the one to keep"
+                    "two copies of the cluster have written to this backup: incarnation %1$s replaced incarnation %2$s, which has since come back. Choose whose data to use with --life %1$s or --life %2$s, or run `lattice backup now --take-over` against the cluster that you want to keep."
                             .formatted(owners().owner(), contenders.getLast()));
         }
     }
@@ -116,7 +117,7 @@ public final class Archive implements Closeable {
             return file;
         }
         throw new IOException(
-                "--from: found no manifest at %s; allowed the backup of a cluster with a control plane"
+                "there is no manifest in the backup in %s. Only a cluster with a control plane saves one."
                         .formatted(location));
     }
 
@@ -149,7 +150,7 @@ public final class Archive implements Closeable {
         }
         if (!unknown.isEmpty()) {
             throw new IOException(
-                    "--skip-timeline: found %s; allowed timelines that lattice backup list shows"
+                    "the backup has no timeline %s, which --skip-timeline names. Run `lattice backup list` to see its timelines."
                             .formatted(String.join(", ", unknown)));
         }
     }
@@ -182,13 +183,16 @@ public final class Archive implements Closeable {
         List<String> tenants = Catalog.tenants(store);
         if (tenants.isEmpty()) {
             throw new IOException(
-                    "--from: found no backup at %s; allowed what backup.to of a cluster names"
+                    "there is no backup in %s. Pass --from with the location that backup.to names in the cluster's configuration."
                             .formatted(location));
         }
         if (only != null && !tenants.contains(only)) {
             throw new IOException(
-                    "--tenant: found %s; allowed one that the backup has: %s"
-                            .formatted(only, String.join(", ", tenants)));
+                    "the backup has no tenant \"%s\" (its tenants are: %s)%s"
+                            .formatted(
+                                    only,
+                                    String.join(", ", tenants),
+                                    NameDistance.suggestion(only, tenants)));
         }
         return only == null ? tenants : List.of(only);
     }
@@ -201,8 +205,8 @@ public final class Archive implements Closeable {
         }
         if (tenants.size() > 1) {
             throw new IOException(
-                    "--tenant: found nothing; allowed one that the backup has: "
-                            + String.join(", ", tenants));
+                    "the backup has several tenants: %s. Choose one with --tenant."
+                            .formatted(String.join(", ", tenants)));
         }
         return tenants.getFirst();
     }

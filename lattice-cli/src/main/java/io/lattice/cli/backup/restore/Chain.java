@@ -44,7 +44,7 @@ final class Chain {
                 && !Provenance.of(store, timeline.id(), other).life().isEmpty()) {
             throw new BadObjectException(
                     timeline.id().path(one),
-                    "and %s were written side by side by two copies of one cluster. Restore --revision %d, or move the unwanted copy's segment out of the backup"
+                    "and %s conflict: two copies of the same cluster wrote them side by side. Restore the last state before the conflict with --revision %d, or move the unwanted copy's segment out of the backup."
                             .formatted(other, Math.min(one.first(), other.first()) - 1));
         }
     }
@@ -88,11 +88,11 @@ final class Chain {
             throws IOException {
         String named = Segments.header(store, timeline, segment).getPredecessor();
         return named.isEmpty()
-                ? "the base that precedes %s is missing or still being written%s"
+                ? "the full snapshot (base) that precedes %s is missing or still being written%s"
                         .formatted(
                                 timeline.path(segment),
                                 segment.sequence() == 1 && timeline.ordinal() > 1
-                                        ? ", or the revision is in an earlier timeline (--timeline)"
+                                        ? ", or the revision is in an earlier timeline, which you can choose with --timeline"
                                         : "")
                 : "%s/%s is missing".formatted(timeline, named);
     }

@@ -38,7 +38,7 @@ public record DataOrigin(
         try {
             doubt = archive.selection().formerOwner() ? null : saved.formerOwnership(restore);
         } catch (IOException e) {
-            doubt = "that cannot be ruled out: " + e.getMessage();
+            doubt = "the check failed: " + e.getMessage();
         }
         return new DataOrigin(
                 restore.timeline().tenant(),
@@ -93,7 +93,7 @@ public record DataOrigin(
                     ? document.getIdentities().getCertificatesList()
                     : List.of();
         } catch (IOException e) {
-            progress.warn("the certificates of the data's owner are unknown: " + e.getMessage());
+            progress.warn("cannot read from the backup's catalog which client certificates this tenant had: " + e.getMessage());
             return List.of();
         }
     }
@@ -113,12 +113,12 @@ public record DataOrigin(
         if (!target.residence().getTenantId().equals(tenantId)
                 && !life.isEmpty()
                 && life.equals(target.clusterLife())) {
-            throw refusal(option, "the cluster has created that tenant again");
+            throw refusal(option, "the cluster has since created a new tenant with this name");
         }
         if (target.hasDismissed(certificates)) {
             throw refusal(
                     option,
-                    "its certificates are %s, of which this cluster has revoked some and the tenant lists none"
+                    "the data belonged to the client certificates %s; this cluster has revoked some of them, and the present tenant lists none of them"
                             .formatted(certificates));
         }
     }
@@ -132,7 +132,7 @@ public record DataOrigin(
 
     private IOException refusal(String option, String reason) {
         return new IOException(
-                "%s: found the data of a former tenant %s (%s); allowed a restore into another name, or --former-owner to give that data to whoever has the name now"
-                        .formatted(option, tenant, reason));
+                "%s: the data may belong to an earlier tenant that was also named %s (%s). Restore it into a tenant with another name, or add --former-owner to give it to the tenant that has the name now."
+                        .formatted(option, tenant, Sentences.clause(reason)));
     }
 }

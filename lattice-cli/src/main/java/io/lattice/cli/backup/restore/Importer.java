@@ -128,15 +128,16 @@ public final class Importer {
             TenantDocument document = document();
             return !document.hasActive() || document.getActive()
                     ? "it serves clients now"
-                    : "it stays suspended until `lattice tenant resume %s`".formatted(tenant);
+                    : "it stays suspended until you run `lattice tenant resume %s`".formatted(tenant);
         } catch (IOException e) {
-            return "it serves clients unless it is suspended, which is unknown: " + e.getMessage();
+            return "it serves clients unless it is suspended, which could not be checked: "
+                    + Sentences.clause(e.getMessage());
         }
     }
 
     /// Says what has become of a restored tenant that was following an etcd.
     public static String describeStopped(String source) {
-        return "it was following the etcd %s, so it is a stopped copy that takes no writes. Point its clients to that etcd (docs/adopt.md)"
+        return "it was replicating from the etcd %s when it was backed up, so it is restored as a stopped copy that accepts no writes. Point its clients to that etcd (docs/adopt.md)"
                 .formatted(source);
     }
 
@@ -184,7 +185,7 @@ public final class Importer {
         String known = residence().getSource();
         if (known.isEmpty() ? !state.getEmpty() : !known.equals(source)) {
             throw new IOException(
-                    "--into: found the tenant %s with %s; allowed a tenant that was never used"
+                    "cannot import into tenant %s, because it already holds %s. Pass a tenant that has never been used to --into; `lattice tenant create` makes one."
                             .formatted(
                                     tenant,
                                     known.isEmpty() ? "data of its own" : "a copy of " + known));

@@ -82,12 +82,12 @@ record Points(ObjectStore store, Timeline timeline) {
                             && setback.getLastSecond()
                                     > Objects.requireNonNull(timeline.newest()).second();
             throw new IOException(
-                    "tenant %s: %s; use another time, or --revision%s"
+                    "tenant %s: %s. Choose another time, or pass --revision.%s"
                             .formatted(
                                     timeline.id().tenant(),
                                     Moments.describe(setback),
                                     open
-                                            ? ". A newer timeline may begin within that period: see `lattice backup list`"
+                                            ? " A newer timeline may begin within that period: see `lattice backup list`."
                                             : ""));
         }
         Set<ObjectName> reached = new HashSet<>();
@@ -143,7 +143,7 @@ record Points(ObjectStore store, Timeline timeline) {
         }
         if (TimeMarks.isFuture(first[0].getSecond(), Instant.now().getEpochSecond())) {
             throw new IOException(
-                    "tenant %s: the times from revision %d on are not known, because the leader's clock said %s; use --revision"
+                    "tenant %s: the times from revision %d on are not known, because the leader's clock was ahead and showed %s. Pass --revision instead of a time."
                             .formatted(
                                     timeline.id().tenant(),
                                     first[0].getRevision(),
@@ -176,10 +176,12 @@ record Points(ObjectStore store, Timeline timeline) {
             advice = "Nothing in timeline " + timeline.id().id() + " can be restored";
         }
         return new IOException(
-                "tenant %s: %s. %s".formatted(timeline.id().tenant(), problem, advice), cause);
+                "tenant %s: %s. %s."
+                        .formatted(timeline.id().tenant(), Sentences.clause(problem), advice),
+                cause);
     }
 
     private static String describe(ObjectName end) {
-        return "--revision %d, of %s".formatted(end.revision(), Moments.format(end.second()));
+        return "--revision %d, saved at %s".formatted(end.revision(), Moments.format(end.second()));
     }
 }

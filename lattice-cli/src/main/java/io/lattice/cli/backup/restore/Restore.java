@@ -282,7 +282,7 @@ public final class Restore {
         KeyspaceRestore.Loaded loaded = downloaded.loaded;
         if (loaded.counters().revision() != plan.base.revision()) {
             throw new IOException(
-                    "%s holds revision %d"
+                    "the backup object %s is inconsistent: it holds revision %d, which is not the revision in its name"
                             .formatted(
                                     timeline.id().path(plan.base), loaded.counters().revision()));
         }
@@ -381,12 +381,15 @@ public final class Restore {
             if (usable.restorable().stream().noneMatch(point::isIn)) {
                 String all =
                         damages.stream()
-                                .map(e -> String.valueOf(e.getMessage()))
+                                .map(e -> Sentences.clause(e.getMessage()))
                                 .collect(Collectors.joining("; "));
                 throw new Points(store, usable)
                         .unrestorable(all, point.revision(), damages.getFirst());
             }
-            progress.warn(damages.getLast().getMessage() + "; an earlier base is used");
+            progress.warn(
+                    Sentences.join(
+                            damages.getLast().getMessage(),
+                            "The restore continues from an earlier full snapshot (base) instead."));
             writer.discard();
             plan = plan(usable, readable);
         }

@@ -83,7 +83,7 @@ public final class RestoreClaim implements AutoCloseable {
         // A restore deletes the file before it releases its lock.
         if (lock.tryLock() == null || !FileTrees.exists(mark.resolve(LOCK))) {
             throw new IOException(
-                    "--data-dir: found another restore into %s; allowed one at a time"
+                    "another restore into --data-dir %s is running. Wait until it has finished."
                             .formatted(directory));
         }
         // Another restore may have finished since the first check.
@@ -101,7 +101,7 @@ public final class RestoreClaim implements AutoCloseable {
         requireUsable(option, directory);
         if (isMarked(directory)) {
             throw new IOException(
-                    "%s: found an unfinished restore in %s; allowed an empty directory or a new one"
+                    "%s %s contains an unfinished restore. Pass an empty directory or a new one."
                             .formatted(option, directory));
         }
     }
@@ -152,8 +152,8 @@ public final class RestoreClaim implements AutoCloseable {
 
     private static IOException notEmpty(String option, Path directory, Path entry) {
         return new IOException(
-                "%s: found %s in %s; allowed an empty directory or a new one"
-                        .formatted(option, entry.getFileName(), directory));
+                "%s %s is not empty: it contains \"%s\". Move its contents away, or pass an empty directory or a new one."
+                        .formatted(option, directory, entry.getFileName()));
     }
 
     private void deleteOutput() throws IOException {

@@ -138,7 +138,7 @@ public record SavedCluster(
                         new TreeMap<>(),
                         new TreeMap<>());
         TimelineRoster.lostTenants(archive.store(), names)
-                .forEach(name -> point.failures.put(name, "its folder is gone"));
+                .forEach(name -> point.failures.put(name, "its folder is missing from the backup location"));
         RestoredCatalog catalog = point.readCatalog();
         if (catalog != null) {
             catalog.groups().forEach((name, group) -> point.groups.put(name, layout(group)));
@@ -209,14 +209,16 @@ public record SavedCluster(
         List<String> remarks = new ArrayList<>();
         if (!name.equals(NAME)) {
             remarks.add(
-                    "The backup has several histories, because clusters have written to it side by side.");
+                    "The backup has several conflicting histories, because more than one cluster has written to it.");
         }
         failures.forEach((tenant, why) ->
-                remarks.add("The backup of %s cannot be restored: %s.".formatted(tenant, why)));
+                remarks.add(
+                        "The backup of %s cannot be restored: %s."
+                                .formatted(tenant, Sentences.clause(why))));
         Maps.filterValues(tenants, saved -> !saved.followedSource.isEmpty())
                 .forEach((tenant, saved) ->
                         remarks.add(
-                                "Tenant %s was following the etcd %s, so a restore brings it back stopped."
+                                "Tenant %s was replicating from the etcd %s, so it is restored as a stopped copy that accepts no writes."
                                         .formatted(tenant, saved.followedSource)));
         return remarks;
     }
@@ -306,7 +308,7 @@ public record SavedCluster(
             history.readFor(nodes);
         } catch (IOException e) {
             LOG.warn(
-                    "some revisions of {} are not compared: {}",
+                    "some revisions of backup timeline {} cannot be read, so they are not compared with the nodes' data: {}",
                     saved.timeline.id(),
                     e.getMessage());
             return new SavedHistory(archive.store(), saved.timeline).describe();

@@ -38,7 +38,7 @@ public final class Scratch implements Closeable {
     public static Scratch in(Path parent) throws IOException {
         if (!FileTrees.isDirectory(parent) || !Files.isWritable(parent)) {
             throw new IOException(
-                    "--work-dir: found %s; allowed a directory that can be written"
+                    "cannot create temporary files in %s: it is not a writable directory. Pass another directory with --work-dir."
                             .formatted(parent));
         }
         try {

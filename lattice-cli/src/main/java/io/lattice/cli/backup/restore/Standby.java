@@ -133,7 +133,7 @@ public final class Standby {
                 }
                 if (!reported.equals(e.getMessage())) {
                     reported = String.valueOf(e.getMessage());
-                    out.println("lattice: warning: " + reported + "; trying again");
+                    out.println("lattice: warning: " + Sentences.clause(reported) + "; trying again");
                 }
             }
             Thread.sleep(POLL_PAUSE);
@@ -171,12 +171,12 @@ public final class Standby {
             revoked.retainAll(catalog == null ? Set.of() : catalog.revoked());
             if (!revoked.isEmpty()) {
                 out.printf(
-                        "lattice: warning: the original cluster has revoked %s, which tenant %2$s still lists. `lattice tenant set %2$s --identity` changes that%n",
+                        "lattice: warning: the original cluster has revoked the client certificates %s, but the standby tenant %2$s still lists them. Change its certificates with `lattice tenant set %2$s --identity`.%n",
                         VisibleText.line(String.join(", ", revoked)), importer.tenant());
             }
         } catch (IOException e) {
             out.println(
-                    "lattice: warning: the original cluster's revocations are unknown: "
+                    "lattice: warning: cannot check which client certificates the original cluster has revoked: "
                             + e.getMessage());
         }
     }
@@ -191,7 +191,7 @@ public final class Standby {
         importer.refresh(age);
         if (age.isStalled() && !stalled) {
             out.printf(
-                    "lattice: warning: tenant %s has all of %s, but nothing newer arrives there. %s%n",
+                    "lattice: warning: the standby tenant %s has caught up with the backup in %s, but nothing newer arrives there. %s. Check that the original cluster is running and still backs up to that location.%n",
                     importer.tenant(), archive.location(), age.describe());
         }
         stalled = age.isStalled();
@@ -206,7 +206,7 @@ public final class Standby {
                     && isEndedBy(erasure)
                     && isStillArriving()) {
                 throw new StuckException(
-                        "%s. The standby %s keeps its data at revision %d. Erase it too, or promote it"
+                        "%s. The standby %s keeps its data at revision %d. Erase it too with `lattice tenant erase`, or promote it with `lattice tenant promote`."
                                 .formatted(
                                         erasure.describe(), importer.tenant(), importer.revision()),
                         null);
@@ -216,7 +216,7 @@ public final class Standby {
         // A promoted standby may write its own backup to the same location.
         if (other != null && isStillArriving()) {
             throw stuck(
-                    "a cluster has begun the timeline " + other + ", for example after a restore",
+                    "the backup now continues in the new timeline " + other + ", for example because the original cluster was restored",
                     null);
         }
     }
@@ -238,7 +238,7 @@ public final class Standby {
         Point at = Point.parse(importer.residence().getPosition());
         Timeline listed = Timeline.listFrom(archive.store(), timeline, at.sequence());
         if (!(listed.newest() instanceof ObjectName.Segment newest)) {
-            throw stuck("the backup has no segment from sequence " + at.sequence() + " on", null);
+            throw stuck("the backup no longer has the changes that the standby needs next (the segments from number " + at.sequence() + " on)", null);
         }
         if (newest.equals(imported) && importer.residence().getWhole()) {
             return true;
@@ -265,7 +265,7 @@ public final class Standby {
             throw stuck(String.valueOf(e.getMessage()), e);
         }
         out.printf(
-                "lattice: tenant %s is at revision %d, of %s%n",
+                "lattice: tenant %s is at revision %d, saved at %s%n",
                 importer.tenant(), importer.revision(), Moments.format(newest.second()));
         return true;
     }
@@ -320,8 +320,8 @@ public final class Standby {
 
     private StuckException stuck(String problem, @Nullable Exception cause) {
         return new StuckException(
-                "%s. The standby %s stays at revision %d, where it can be promoted. To replace it with the newest point of the backup, run `lattice backup follow` once with --start-over"
-                        .formatted(problem, importer.tenant(), importer.revision()),
+                "%s. The standby %s stays at revision %d, and can still be promoted. To replace its data with the newest point of the backup, run `lattice backup follow` once with --start-over."
+                        .formatted(Sentences.clause(problem), importer.tenant(), importer.revision()),
                 cause);
     }
 
@@ -330,7 +330,7 @@ public final class Standby {
         if (!timeline.equals(TimelineId.importedBy(importer.residence()))
                 || !importer.residence().getCopied()) {
             throw new ReplacedException(
-                    "tenant %s no longer holds the copy of %s: it was erased or has started over. Run this command again to follow into it"
+                    "tenant %s no longer holds the copy of timeline %s: the tenant was erased, or another command has run with --start-over. To continue copying the backup into it, run this command again."
                             .formatted(importer.tenant(), timeline));
         }
         return importer.isArriving();

@@ -46,7 +46,7 @@ public final class StandbyRestart {
         }
         if (!confirmed && (!sameTimeline || restore.revision() < importer.revision())) {
             throw new IOException(
-                    "--start-over would delete the standby %s at revision %d of %s, and copy revision %d of %s, which may lack some of its changes. Add --yes to do that"
+                    "--start-over would delete the data of the standby %s (revision %d of timeline %s) and replace it with revision %d of timeline %s, which may lack some of the standby's changes. To do that anyway, add --yes."
                             .formatted(
                                     importer.tenant(),
                                     importer.revision(),
@@ -59,7 +59,7 @@ public final class StandbyRestart {
         } catch (EtcdException e) {
             if (e.is(Refusal.IMPORT_CONFLICT)) {
                 throw new IOException(
-                        "--start-over: found another import into tenant %s, or a node of an older version; allowed one import, in a cluster with feature level 4"
+                        "--start-over was refused for tenant %s: either another import into it is running, or a node runs an older version (the cluster needs feature level 4). Stop the other import or upgrade all nodes, and try again."
                                 .formatted(importer.tenant()),
                         e);
             }
@@ -81,7 +81,7 @@ public final class StandbyRestart {
                 return true;
             }
             throw new IOException(
-                    "the backup no longer has %s, so it cannot tell whether %s belongs to the same tenant. If it does, add --timeline %s"
+                    "the backup no longer has timeline %s, which the standby followed, so it is unknown whether timeline %s belongs to the same tenant. If you know that it does, add --timeline %s."
                             .formatted(followed, next, next.id()));
         }
         ObjectName held = old.at(at.sequence()).stream().findFirst().orElse(old.objects().first());
@@ -113,7 +113,7 @@ public final class StandbyRestart {
 
     /// Describes why a standby does not take a timeline's data.
     static String otherTenant(TimelineId timeline, Importer importer) {
-        return "found the data of another tenant in %s; allowed the tenant that the standby %s has followed. Create a tenant for the other one, and follow --into that"
+        return "timeline %s holds the data of another tenant than the one that the standby %s has followed. To follow that other tenant, create a new tenant and pass it to --into."
                 .formatted(timeline, importer.tenant());
     }
 }

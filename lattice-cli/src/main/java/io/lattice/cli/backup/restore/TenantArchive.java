@@ -120,7 +120,7 @@ public final class TenantArchive {
                 .findAny()
                 .orElseThrow(() ->
                         new IOException(
-                                "--timeline: found %s; allowed one that the backup of tenant %s has: %s"
+                                "invalid value \"%s\" for --timeline: expected one of the timelines in the backup of tenant %s: %s"
                                         .formatted(
                                                 id,
                                                 tenant,
@@ -169,7 +169,7 @@ public final class TenantArchive {
                                 .tenantId();
         return id.equals(newestId) && !(id.isEmpty() && wasReused(timeline.id(), newest.id()))
                 ? null
-                : "the newer timeline %s belongs to another tenant of that name"
+                : "the newer timeline %s belongs to a different tenant with the same name"
                         .formatted(newest.id());
     }
 
@@ -201,7 +201,7 @@ public final class TenantArchive {
         }
         if (timelineId == null && !timeline.id().equals(all.getLast().id())) {
             progress.warn(
-                    "tenant %s is restored from %s, although %s began later. --timeline chooses another"
+                    "tenant %s is restored from %s, although %s began later. To restore from another timeline, pass --timeline."
                             .formatted(tenant, describe(timeline), describe(all.getLast())));
         }
         int index = line.indexOf(timeline);
@@ -212,7 +212,7 @@ public final class TenantArchive {
                 && !owners.wasTakenFrom(Selection.UNKNOWN)
                 && mayBeIdle(line.get(index - 1))) {
             progress.warn(
-                    "tenant %s is restored from %s. The backup cannot tell whether the cluster of the earlier %s was dead or only idle; --timeline chooses that one"
+                    "tenant %s is restored from %s. The backup does not show whether the cluster that wrote the earlier %s had stopped or was only idle. If that is the cluster whose data you want, pass its timeline with --timeline."
                             .formatted(tenant, describe(timeline), describe(line.get(index - 1))));
         }
         if (target instanceof RestoreTarget.Time(var second)
@@ -305,14 +305,14 @@ public final class TenantArchive {
         }
         if (second > reach.healthy() && !selection.allowsOlder()) {
             throw new IOException(
-                    "--at: found %s; allowed a time up to %s, the last that the backup of tenant %s covers. It may lack later changes. If the cluster still runs, `lattice backup now` saves them. Otherwise add --allow-older to accept the older state"
+                    "--at %s is too late: the backup covers only the time up to %s for tenant %s, and may lack later changes. If the cluster still runs, save them with `lattice backup now` and try again. Otherwise add --allow-older to restore the older state."
                             .formatted(
                                     Moments.format(second),
                                     Moments.format(reach.certain()),
                                     tenant));
         }
         progress.warn(
-                "tenant %s is restored as of %s, which is %s before --at. The backup cannot tell whether it changed in between"
+                "tenant %s is restored as of %s, which is %s before --at. The backup does not show whether the tenant changed in between."
                         .formatted(
                                 tenant,
                                 Moments.format(reach.certain()),
@@ -328,9 +328,9 @@ public final class TenantArchive {
         if (line.isEmpty()) {
             throw new IOException(
                     all.isEmpty()
-                            ? "tenant %s: found no objects at %s"
+                            ? "tenant %s has no data in the backup in %s"
                                     .formatted(tenant, archive.location())
-                            : "tenant %s: found only timelines that are not selected, such as %s; allowed that as --timeline, or its --life"
+                            : "the backup of tenant %s has only timelines that were skipped or were written by another copy of the cluster, such as %s. To use one, pass its id with --timeline, or its incarnation with --life."
                                     .formatted(tenant, describe(all.getLast())));
         }
         int index = line.size() - 1;
@@ -347,7 +347,7 @@ public final class TenantArchive {
             for (Timeline other : all.reversed()) {
                 if (has(other, revision)) {
                     throw new IOException(
-                            "tenant %s: %s does not contain revision %d. Another history has a revision with that number: add --timeline %s to restore it"
+                            "tenant %s: %s does not contain revision %d. Another timeline has a revision with that number. To restore that one, add --timeline %s."
                                     .formatted(
                                             tenant, describe(chosen), revision, other.id().id()));
                 }
@@ -414,13 +414,13 @@ public final class TenantArchive {
                                 .formatted(lives(one).getLast(), lives(other).getLast())
                         : "Leave one out with --skip-timeline";
         return new IOException(
-                "tenant %s: two clusters have written side by side: %s and %s. %s, or choose this tenant's --timeline. `lattice recover` and lattice backup list show them, and `lattice backup now --take-over` on the cluster to keep settles it"
+                "tenant %s: two clusters have written side by side to this backup, so it has conflicting histories: %s and %s. %s, or choose this tenant's timeline with --timeline. `lattice recover` and `lattice backup list` show both. To settle this for later restores, run `lattice backup now --take-over` against the cluster that you want to keep."
                         .formatted(tenant, describe(one), describe(other), lives));
     }
 
     private String describe(Timeline timeline) {
         ObjectName last = timeline.objects().last();
-        return "timeline %s (life %s, up to revision %d of %s)"
+        return "timeline %s (cluster incarnation %s, up to revision %d of %s)"
                 .formatted(
                         timeline.id().id(),
                         String.join(", ", lives(timeline)),

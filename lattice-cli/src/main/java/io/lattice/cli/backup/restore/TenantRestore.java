@@ -86,7 +86,7 @@ public final class TenantRestore {
             if (!(target instanceof RestoreTarget.Latest)
                     && archive.plan(tenant, begun.id(), target).revision() != point.revision()) {
                 throw new IOException(
-                        "--into: found the tenant %s with a copy of revision %d; allowed that revision, or another tenant"
+                        "tenant %s already holds an import of revision %d, and cannot receive a different one. Restore that same revision, or pass another tenant to --into."
                                 .formatted(importer.tenant(), point.revision()));
             }
             if (importer.residence().getCopied()) {

@@ -60,7 +60,7 @@ public final class Deletions {
         if (!id.equals(live.getTimeline())
                 || (backup != null && first > Revision.EMPTY && !id.isEmpty())) {
             try (Archive archive =
-                    Undo.require(backup, "--timeline: only the backup has timeline " + id).open()) {
+                    Undo.require(backup, "timeline " + id + " is not the tenant's current one, so it can only be read from the backup").open()) {
                 return withBackup(cluster, prefix, live, archive, id, progress);
             }
         }
@@ -71,7 +71,7 @@ public final class Deletions {
             found.remark =
                     id.isEmpty()
                             ? "older revisions are compacted, and the tenant has no backup of its own"
-                            : "older revisions are compacted; to list them from the backup, give --from URL or --config FILE";
+                            : "older revisions are compacted. To list them from the backup, pass --from URL or --config FILE.";
         }
         return found;
     }
@@ -109,7 +109,7 @@ public final class Deletions {
         }
         if (reader.skipped() > 0) {
             found.remark =
-                    "neither the history nor the backup has %d of these revisions"
+                    "the list may be incomplete: %d of these revisions are neither in the cluster's history nor in the backup"
                             .formatted(reader.skipped());
         }
         return found;

@@ -87,7 +87,7 @@ final class LaterDeletions {
     @Nullable String warning() {
         return skipped == 0
                 ? null
-                : "neither the history nor the backup has %d of the later revisions, so a key that was created and deleted again there would be restored"
+                : "%d of the later revisions are neither in the cluster's history nor in the backup. If a key was created and deleted again in those revisions, the undo cannot know that, and restores the key."
                         .formatted(skipped);
     }
 

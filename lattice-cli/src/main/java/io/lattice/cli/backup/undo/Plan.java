@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.undo;
 
+import io.lattice.cli.backup.restore.Sentences;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.KeyText;
@@ -122,7 +123,7 @@ public final class Plan implements AutoCloseable {
             }
         }
         if (summary.getPartsCount() == 0) {
-            out.println("  no key is concerned");
+            out.println("  no keys are affected");
         }
         if (writes() > 0) {
             out.println("lattice: if this undo is interrupted, run it again with " + option);
@@ -142,8 +143,12 @@ public final class Plan implements AutoCloseable {
                     .sendAll(steps.read(Verdict::isWrite));
         } catch (EtcdException e) {
             throw new IOException(
-                    "stopped after %d of %d keys; remove the cause and run the undo again with %s: %s"
-                            .formatted(result.count(_ -> true), writes(), option, e.getMessage()),
+                    "the undo stopped after %d of %d keys: %s. Fix the cause, and run the undo again with %s."
+                            .formatted(
+                                    result.count(_ -> true),
+                                    writes(),
+                                    Sentences.clause(e.getMessage()),
+                                    option),
                     e);
         }
     }
@@ -162,7 +167,7 @@ public final class Plan implements AutoCloseable {
                                 total(Verdict::isMiss) + total(Verdict.HEARTBEAT::equals)));
         if (!recreations.isComplete()) {
             out.println(
-                    "lattice: warning: revisions after the planning were compacted, so a key that was created and deleted again there has been restored");
+                    "lattice: warning: some revisions were compacted while the undo ran. If a key was created and deleted again in those revisions, the undo could not know that, and has restored the key.");
         }
         return total(Verdict::isMiss) == 0;
     }

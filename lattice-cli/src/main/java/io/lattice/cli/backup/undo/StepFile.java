@@ -91,7 +91,7 @@ final class StepFile implements AutoCloseable {
 
     private static IOException unwritable(Path directory, IOException cause) {
         return new IOException(
-                "cannot keep the plan in %s; choose another directory with --work-dir (%s)"
+                "cannot write the undo's temporary file in %s (%s). Pass another directory with --work-dir."
                         .formatted(directory, cause),
                 cause);
     }

@@ -72,12 +72,12 @@ public final class Undo {
         String tenant = live.getTenant();
         if (timeline != null && !timeline.equals(live.getTimeline())) {
             // The cluster's revisions and times say nothing about another timeline.
-            Backup given = require(backup, "--timeline: only the backup has timeline " + timeline);
+            Backup given = require(backup, "timeline " + timeline + " is not the tenant's current one, so it can only be read from the backup");
             return fromBackup(goal, targetOf(goal), given, live, timeline);
         }
         if (goal instanceof Goal.BackToTime && live.hasSetback()) {
             throw new IOException(
-                    "--to: found %s, but %s; allowed another time, or --to-revision"
+                    "cannot undo to %s: %s. Choose another time for --to, or pass --to-revision."
                             .formatted(
                                     Moments.format(second), Moments.describe(live.getSetback())));
         }
@@ -100,7 +100,7 @@ public final class Undo {
         if (live.getTimeline().isEmpty()) {
             // Any timeline that happens to be there may be another cluster's.
             throw new IOException(
-                    "%s, and tenant %s has no backup of its own; to use another, give a --timeline that lattice backup list shows"
+                    "%s, and tenant %s has no backup of its own. To use another backup, pass --timeline with a timeline that `lattice backup list` shows."
                             .formatted(missing, tenant));
         }
         RestoreTarget target =
@@ -123,9 +123,9 @@ public final class Undo {
             throws IOException {
         if (revision < first || revision > live.getRevision()) {
             throw new IOException(
-                    "%s: found %d; allowed %d up to the current revision of tenant %s, %d"
+                    "invalid value \"%d\" for %s: expected a revision from %d to %d, the current revision of tenant %s"
                             .formatted(
-                                    option, revision, first, live.getTenant(), live.getRevision()));
+                                    revision, option, first, live.getRevision(), live.getTenant()));
         }
         return revision;
     }
@@ -144,7 +144,7 @@ public final class Undo {
 
     private static String unknownTime(long second, DescribeHistoryResponse live) {
         long earliest = live.getEarliestSecond();
-        return "--to: found %s, but the history %s"
+        return "cannot find the revision for --to %s, because the cluster's history %s"
                 .formatted(
                         Moments.format(second),
                         earliest == 0
@@ -156,7 +156,7 @@ public final class Undo {
         if (backup == null) {
             throw new IOException(
                     reason
-                            + "; to read the old values from the backup, give --from URL or --config FILE");
+                            + ". To read the old values from the backup, pass --from URL or --config FILE.");
         }
         return backup;
     }
@@ -212,7 +212,7 @@ public final class Undo {
             throws IOException {
         if (endSecond < second) {
             throw new IOException(
-                    "--to: found %s, but the backup ends at %s; allowed an earlier time, or --to-revision %d"
+                    "cannot undo to %s, because the backup ends at %s. Choose an earlier time for --to, or pass --to-revision %d to return to the last saved revision."
                             .formatted(
                                     Moments.format(second), Moments.format(endSecond), revision));
         }
@@ -240,7 +240,7 @@ public final class Undo {
                     "plan to %s for %s of tenant %s, from %s"
                             .formatted(describe(goal, revision), prefix.describe(), tenant, source);
             if (prefix.text().isEmpty() && !(goal instanceof Goal.Reverse)) {
-                title += ". There is no prefix, so this covers every key";
+                title += ". No --prefix was given, so this covers every key.";
             }
             String option =
                     (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;

@@ -63,7 +63,7 @@ class BackupPruneCommandTest {
         Path idle = base(REPLACED, 100);
         base(CURRENT, 200);
 
-        assertThat(prune(1)).contains("--retention: found nothing");
+        assertThat(prune(1)).contains("the retention is unknown");
         assertThat(prune(0, "--retention=7d")).contains("--timeline " + REPLACED.id());
 
         assertThat(idle).exists();

@@ -112,7 +112,7 @@ class EncryptionCommandsTest {
         assertThat(run("status", "--from", backup)).isZero();
         assertThat(printed).contains(old);
         assertThat(run("status", "--keyring", keyring, "--from", backup)).isEqualTo(1);
-        assertThat(printed).contains("objects need key " + old);
+        assertThat(printed).contains("objects of the backup are encrypted with key " + old);
     }
 
     @Test
@@ -131,11 +131,11 @@ class EncryptionCommandsTest {
 
     @Test
     void retiresNoKeyOnTheEvidenceOfAnotherBackup() throws IOException {
-        assertNotRetired(old, "found no backup");
+        assertNotRetired(old, "there is no backup");
 
         Files.writeString(base(TIMELINE, 1, active), "an object that is not encrypted");
 
-        assertNotRetired(old, "found no object with a key of " + keyring);
+        assertNotRetired(old, "none of the remaining keys in " + keyring);
     }
 
     @Test
@@ -149,6 +149,6 @@ class EncryptionCommandsTest {
     @Test
     void retireNeedsAFile() {
         assertThat(run("retire", old, "--keyring-command", "true", "--from", backup)).isEqualTo(2);
-        assertThat(printed).contains("--keyring: found no file");
+        assertThat(printed).contains("no keyring file was given");
     }
 }

@@ -129,7 +129,7 @@ class RestoreTest {
         ScratchCopy.Maker full = (_, _) -> Files.write(Path.of("/dev/full"), new byte[1]);
 
         assertThatThrownBy(() -> ScratchCopy.make(root, KEYSPACE, full))
-                .hasMessageStartingWith("--work-dir: found %s, which ran full", root);
+                .hasMessageStartingWith("--work-dir: the disk of %s is full", root);
     }
 
     @Test
@@ -190,7 +190,7 @@ class RestoreTest {
         assertThat(revisionAt(5_500)).isEqualTo(4);
         assertThatThrownBy(() -> revisionAt(30))
                 .hasMessageContaining(
-                        "of 2023-11-14T22:13:22Z to 2023-11-14T22:23:40Z are not known");
+                        "from 2023-11-14T22:13:22Z to 2023-11-14T22:23:40Z cannot be mapped to revisions");
 
         Files.write(backup.file(newest), new byte[0]);
         assertThat(revisionAt(1)).isEqualTo(2);
@@ -393,7 +393,7 @@ class RestoreTest {
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
         assertThat(Files.getPosixFilePermissions(directory.resolve("restored")))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-        assertThatThrownBy(() -> restoreInto(directory)).hasMessageContaining("found restored");
+        assertThatThrownBy(() -> restoreInto(directory)).hasMessageContaining("is not empty: it contains \"restored");
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
 
         Damage.ALTERED.apply(backup.file(last), backup.file(last));
@@ -410,7 +410,7 @@ class RestoreTest {
         // Earlier versions have restored a snapshot without the mark.
         Files.createDirectories(other.resolve("restored.tmp/db"));
         assertThatThrownBy(() -> RestoreClaim.requireEmpty("--wal-dir", other))
-                .hasMessageContaining("found an unfinished restore");
+                .hasMessageContaining("an unfinished restore");
         assertThatThrownBy(() -> restoreInto(other)).hasMessageContaining("is damaged");
         assertThat(FileTrees.list(other)).containsExactly(mark);
         Files.move(mark, other.resolve("restored.tmp"));

@@ -88,7 +88,7 @@ class TenantArchiveTest {
         assertThat(chosen(FIRST)).isEqualTo(first);
         assertThat(archive().plan("acme", null, new RestoreTarget.Revision(3)).timeline())
                 .isEqualTo(first);
-        assertThatThrownBy(() -> chosen("typo")).hasMessageContaining("--life: found typo");
+        assertThatThrownBy(() -> chosen("typo")).hasMessageContaining("invalid value \"typo\" for --life");
     }
 
     @Test

@@ -81,11 +81,11 @@ final class Gzip {
         if (format != FORMAT) {
             throw new BadObjectException(
                     path,
-                    "has format %d; this version of Lattice reads format %d"
+                    "has backup format %d, but this version of Lattice reads only format %d. Use the version that wrote the backup, or a newer one."
                             .formatted(format, FORMAT));
         }
         if (!ownPath.equals(path)) {
-            throw new BadObjectException(path, "was swapped: it has the content of " + ownPath);
+            throw new BadObjectException(path, "was renamed or overwritten: it has the content of " + ownPath);
         }
     }
 }

@@ -133,7 +133,7 @@ public final class Segments {
                     Link named = new Link(header.getPredecessor(), header.getPredecessorHash());
                     if (predecessor != null && !predecessor.equals(named)) {
                         throw new BadObjectException(
-                                path, "does not continue the stored " + predecessor.name());
+                                path, "was written after a different version of the preceding object " + predecessor.name());
                     }
                     HistoryRecord boundary = records(path, hashed, name, sink);
                     byte[] hash = sha256.digest();
@@ -176,7 +176,7 @@ public final class Segments {
         if (length < 0 || length > RECORD_BYTES_MAX) {
             throw new BadObjectException(
                     path,
-                    "is damaged: found a record of %d bytes; allowed %d"
+                    "is damaged: a record claims to have %d bytes, but the limit is %d"
                             .formatted(length, RECORD_BYTES_MAX));
         }
         byte[] message = in.readNBytes(length);

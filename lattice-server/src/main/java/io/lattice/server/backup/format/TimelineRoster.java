@@ -49,7 +49,7 @@ public final class TimelineRoster {
 
     /// Describes the loss of some tenants' folders.
     public static String describe(List<String> lost) {
-        return "the backup has lost the whole folder of %s, for which %s names a timeline"
+        return "the backup has lost the whole folder of tenant %s: entries in its folder %s show that data was saved there"
                 .formatted(String.join(", ", lost), FOLDER);
     }
 

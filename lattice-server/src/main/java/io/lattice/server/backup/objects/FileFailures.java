@@ -69,7 +69,7 @@ public final class FileFailures {
         for (String reason : FULL) {
             if (text.contains(reason)) {
                 throw new IOException(
-                        "%s: found %s, which ran full (%s); allowed a place with room for three times the stored data, plus 100 MB"
+                        "%s: the disk of %s is full (%s). Free some space or choose another place: it needs room for three times the stored data, plus 100 MB."
                                 .formatted(option, path, reason),
                         failure);
             }

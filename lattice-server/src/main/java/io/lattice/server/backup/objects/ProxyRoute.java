@@ -62,8 +62,8 @@ final class ProxyRoute extends Authenticator {
         URI url = parse(value.contains("://") ? value : "http://" + value);
         if (url == null || url.getHost() == null || !"http".equals(url.getScheme())) {
             throw new IOException(
-                    "%s: found \"%s\"; allowed http://[USER:PASSWORD@]HOST[:PORT], with special characters percent-encoded"
-                            .formatted(name, value.replaceFirst("(?s)^(\\w+://)?.*@", "$1***@")));
+                    "invalid value \"%s\" for %s: expected http://[USER:PASSWORD@]HOST[:PORT], with special characters percent-encoded"
+                            .formatted(value.replaceFirst("(?s)^(\\w+://)?.*@", "$1***@"), name));
         }
         return new ProxyRoute(
                 new Proxy(

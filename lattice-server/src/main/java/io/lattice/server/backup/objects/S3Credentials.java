@@ -91,7 +91,7 @@ record S3Credentials(String origin, AwsCredentialsProvider source)
                             .build());
         }
         throw new IOException(
-                "found no credentials; name a credentials file, or set %s and %s"
+                "no S3 credentials are configured. Name a credentials file in backup.s3_credentials_path (or with --s3-credentials), or set the environment variables %s and %s."
                         .formatted(KEY, SECRET));
     }
 

@@ -130,7 +130,7 @@ final class S3Download extends InputStream {
             }
         } else if (!range.startsWith("bytes " + receivedBytes + "-")) {
             throw calls.failure(
-                    "the server does not continue the download at byte " + receivedBytes);
+                    "the server did not resume the interrupted download at byte " + receivedBytes);
         }
     }
 

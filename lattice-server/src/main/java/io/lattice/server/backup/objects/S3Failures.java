@@ -72,7 +72,7 @@ final class S3Failures {
                 return describe(refusal.statusCode(), refusal.awsErrorDetails());
             }
             if (cause instanceof CertPathBuilderException) {
-                return "TLS failed: the server's certificate is from an unknown authority";
+                return "TLS failed: the server's certificate is from an unknown authority (name its CA in backup.s3_ca_path, or with --s3-ca)";
             }
         }
         return switch (root) {
@@ -101,7 +101,7 @@ final class S3Failures {
                                     .map(region -> "the bucket is in the region " + region)
                                     .orElse("the bucket is in another region");
                     case "InvalidObjectState" ->
-                            "the object is archived; fetch it back into a readable storage class";
+                            "the object is archived, and must first be restored to a readable storage class";
                     case String none
                             when none.isEmpty() && status == HttpURLConnection.HTTP_FORBIDDEN ->
                             "the credentials are wrong or lack a permission";

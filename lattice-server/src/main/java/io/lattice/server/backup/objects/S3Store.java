@@ -114,7 +114,7 @@ final class S3Store implements ObjectStore {
                         .build();
         ListObjectsV2Response page = calls.run(s3 -> s3.listObjectsV2(request));
         if (page.isTruncated() == null && page.name() == null) {
-            throw calls.failure("the response is not a listing of S3");
+            throw calls.failure("the response is not an S3 listing, so the endpoint may not be an S3 server");
         }
         List<Entry> entries = new ArrayList<>();
         for (S3Object object : page.contents()) {
@@ -135,7 +135,7 @@ final class S3Store implements ObjectStore {
         }
         String next = page.nextContinuationToken();
         if (next == null || next.isEmpty() || next.equals(token)) {
-            throw calls.failure("the server does not continue its listing");
+            throw calls.failure("the server sent an incomplete listing without a valid continuation token");
         }
         return new Page(entries, next);
     }
@@ -158,7 +158,7 @@ final class S3Store implements ObjectStore {
                 && Boolean.TRUE.equals(response.deleteMarker())
                 && !warnedOfVersions.getAndSet(true)) {
             warnings.accept(
-                    "the bucket %s is versioned, so deleted objects, also those of erased tenants, remain as old versions until a lifecycle rule expires noncurrent versions"
+                    "the bucket %s is versioned, so deleted objects remain as old versions, including the data of erased tenants. To remove them, add a lifecycle rule that expires noncurrent versions."
                             .formatted(bucket.name()));
         }
     }

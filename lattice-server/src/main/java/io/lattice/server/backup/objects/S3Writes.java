@@ -49,7 +49,7 @@ record S3Writes(S3Calls calls, S3Options options) {
     String begin() throws IOException {
         String uploadId = calls.run(this::create).uploadId();
         if (uploadId == null) {
-            throw calls.failure("the server has not begun a multipart upload");
+            throw calls.failure("the server returned no id for the multipart upload");
         }
         return uploadId;
     }

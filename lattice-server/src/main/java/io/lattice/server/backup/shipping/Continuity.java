@@ -12,7 +12,7 @@ import java.io.IOException;
 /// @param location this node's `backup.to`
 record Continuity(String location) {
     private static final String ACCEPT =
-            "If that is intended, run lattice backup now --accept-change";
+            "If the change is intended, run `lattice backup now --accept-change` to continue the backup with a new full snapshot.";
 
     /// Checks that this node may write the tenant's next object.
     void require(ObjectStore store, HostedTenant tenant) throws IOException {
@@ -22,7 +22,7 @@ record Continuity(String location) {
         }
         if (lacksFolder(store, tenant)) {
             throw new IOException(
-                    "the leader finds no folder %s in %s, which may not be mounted or not be shared by all nodes. %s"
+                    "the leader cannot find the backup folder %s in %s. Check that this location is mounted and shared by all nodes. %s"
                             .formatted(Marks.timeline(tenant, mark), location, ACCEPT));
         }
         requireKey(store, mark.getBase().getKeyId());
@@ -41,9 +41,9 @@ record Continuity(String location) {
             String found =
                     store.keyId().isEmpty()
                             ? "no keyring"
-                            : "an older or another keyring, with the active key " + store.keyId();
+                            : "an older or different keyring, whose active key is " + store.keyId();
             throw new IOException(
-                    "the backup is encrypted with key %s, but the leader has %s. %s"
+                    "the backup is encrypted with key %s, but the leader has %s. Give all nodes the current keyring. %s"
                             .formatted(keyId, found, ACCEPT));
         }
     }

@@ -56,7 +56,7 @@ final class CoverageReporter {
         } catch (IOException | StoreUnavailableException e) {
             if (!failing) {
                 LOG.warn(
-                        "the time that the backup covers was not recorded, and is tried again: {}",
+                        "could not record in the backup up to what time it is complete, and will try again: {}",
                         e.getMessage());
             }
             failing = true;

@@ -51,7 +51,7 @@ final class DocumentShipper {
         } catch (IOException e) {
             if (!failing) {
                 LOG.warn(
-                        "the backup of the {} has failed, and is tried again: {}",
+                        "could not back up the {}, and will try again: {}",
                         kind.word(),
                         e.getMessage());
             }
@@ -83,7 +83,7 @@ final class DocumentShipper {
             return;
         }
         if (store.hasVanished(Owners.FOLDER)) {
-            throw new IOException("the backup's folder is gone, and may not be mounted");
+            throw new IOException("the backup's folder is missing. Check that backup.to is mounted on this node.");
         }
         shipping.ownership().require(BackupMark.getDefaultInstance(), now);
         SavedDocument.write(

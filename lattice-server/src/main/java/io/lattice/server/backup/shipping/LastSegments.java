@@ -93,7 +93,7 @@ final class LastSegments {
             }
             if (!workers.finish(left(TIME_MAX))) {
                 LOG.warn(
-                        "the last changes were not all backed up within {}",
+                        "this node is stopping, and could not back up all of its last changes within {}",
                         Durations.format(TIME_MAX));
             }
         }
@@ -142,7 +142,7 @@ final class LastSegments {
         try (TenantView view = TenantView.of(tenant)) {
             Keyspace state = view.state();
             if (!HostedTenant.isRestorable(state.backup())) {
-                throw new IOException("its backup has no base");
+                throw new IOException("its backup has no full snapshot (base) yet");
             }
             ObjectStore store = shipping.calls().store(view::check);
             shipping.continuity().require(store, tenant);
@@ -162,7 +162,7 @@ final class LastSegments {
             }
         } catch (IOException e) {
             LOG.warn(
-                    "the last changes of tenant {} are not backed up: {}",
+                    "this node is stopping, and could not back up the last changes of tenant {}: {}",
                     tenant.tenant().name(),
                     e.getMessage());
         }
@@ -179,7 +179,7 @@ final class LastSegments {
         TenantFolder folder = TenantFolder.list(store, own.tenant());
         for (TimelineId other : folder.timelines()) {
             if (other.ordinal() > own.ordinal() && folder.lives(other).contains(owner)) {
-                throw new IOException("the backup continues in timeline " + other.id());
+                throw new IOException("the backup has moved on to the newer timeline " + other.id());
             }
         }
     }

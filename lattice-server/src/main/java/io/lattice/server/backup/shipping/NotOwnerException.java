@@ -22,7 +22,7 @@ final class NotOwnerException extends IOException {
 
     /// Returns the exception for a cluster that may yet become the owner within seconds.
     static NotOwnerException undecided() {
-        return new NotOwnerException("this cluster does not own the backup's location yet", true);
+        return new NotOwnerException("this cluster does not own the backup location yet. It may become the owner within seconds.", true);
     }
 
     /// Returns the exception for a cluster that has been turned away.
@@ -31,15 +31,15 @@ final class NotOwnerException extends IOException {
     /// @param reason continues a sentence that ends with "another cluster"
     static NotOwnerException refused(String owner, String reason) {
         return new NotOwnerException(
-                "the location belongs to another cluster%s, %s. Give a copy another backup.to, or none. If this is the cluster to keep, run `lattice backup now --take-over`"
-                        .formatted(owner.isEmpty() ? "" : " (life " + owner + ")", reason),
+                "the backup location belongs to another cluster%s, %s. If this cluster is only a copy, give it a different backup.to, or none. If it is the cluster to keep, claim the location with `lattice backup now --take-over`."
+                        .formatted(owner.isEmpty() ? "" : " (incarnation " + owner + ")", reason),
                 false);
     }
 
     /// Returns the exception for a cluster that descends from the backup, but lacks some of it.
     static NotOwnerException behind(List<SavedData> lacking) {
         return new NotOwnerException(
-                "this cluster knows less than the backup, which has %s. Restore the cluster to get that back; `lattice recover` lists all of it. To hide it and keep the present data, run `lattice backup now --take-over`"
+                "this cluster is not backed up, because it lacks data that the backup has: %s. To get that data back, restore the cluster; `lattice recover` lists all that is missing. To keep the present data instead, run `lattice backup now --take-over`; restores then ignore the missing data."
                         .formatted(some(Lists.transform(lacking, SavedData::describe))),
                 false);
     }
@@ -48,8 +48,8 @@ final class NotOwnerException extends IOException {
     static NotOwnerException unrelated(String owner, List<String> tenants) {
         return refused(
                 owner,
-                "and this cluster was not restored from it, so a take-over hides the saved %s. If this cluster has lost its disks, run `lattice recover` on a node (docs/restore.md)"
-                        .formatted(tenants.isEmpty() ? "data" : some(tenants)));
+                "and this cluster was not restored from that backup, so claiming the location would make restores ignore the saved data%s. If this cluster has lost its disks, run `lattice recover` on a node (docs/restore.md)"
+                        .formatted(tenants.isEmpty() ? "" : " of " + some(tenants)));
     }
 
     private static String some(List<String> names) {

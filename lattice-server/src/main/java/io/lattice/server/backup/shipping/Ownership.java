@@ -176,7 +176,7 @@ final class Ownership {
         Owners now = Owners.list(through);
         boolean unknown = now.owner().isEmpty() || life().isEmpty();
         if (unknown ? !continues : !now.owner().equals(life())) {
-            throw new IOException("this cluster does not own the backup's location");
+            throw new IOException("this cluster does not own the backup location");
         }
         return now;
     }
@@ -262,7 +262,7 @@ final class Ownership {
         if (isOwner()) {
             for (Owners.Claim open : owners.open()) {
                 LOG.warn(
-                        "life {} of a cluster has asked for the backup's location, and is denied",
+                        "another copy of this cluster (incarnation {}) tried to claim the backup location, and was refused because this cluster is still running. Give that copy a different backup.to, or none.",
                         open.life());
                 Owners.deny(store, open);
             }
@@ -314,7 +314,7 @@ final class Ownership {
         if (owners.owner().isEmpty()) {
             var _ = requireKey(mark);
             throw NotOwnerException.refused(
-                    "", "whose version cannot say whether it is still running");
+                    "", "which may still be running (its Lattice version is too old to report that)");
         }
         if (descent().isCopy()) {
             throw NotOwnerException.refused(
@@ -334,18 +334,18 @@ final class Ownership {
             Owners.deny(store, unanswered);
         }
         throw NotOwnerException.refused(
-                owners.owner(), "which was still running after this cluster had been made from it");
+                owners.owner(), "which was still running after this cluster was created from its data");
     }
 
     /// Gets the location back from a life that has mistaken this one for dead, once that life is gone.
     private void comeBack(BackupMark mark, String parent, long askedNanos) throws IOException {
         if (owners.wasTakenFrom(life)) {
             throw NotOwnerException.refused(
-                    owners.owner(), "to which an administrator has given it");
+                    owners.owner(), "for which an administrator has claimed it");
         }
         if (claim == null && descent().isPruned()) {
             throw NotOwnerException.refused(
-                    owners.owner(), "and all that this cluster had saved is pruned");
+                    owners.owner(), "and everything that this cluster had saved there has been pruned");
         }
         List<SavedData> forgotten = claim == null ? descent().forgotten() : List.of();
         if (!forgotten.isEmpty()) {
@@ -355,7 +355,7 @@ final class Ownership {
         if (last != null && owners.isDenied(last)) {
             if (askedNanos - claimedNanos < 0 && listedNanos - claimedNanos < claimNanos()) {
                 throw NotOwnerException.refused(
-                        owners.owner(), "which has succeeded this cluster and is running");
+                        owners.owner(), "which has replaced this cluster and is running");
             }
             writeClaim(mark, true);
             delete(List.of(last));
@@ -369,7 +369,7 @@ final class Ownership {
         if (claim == null) {
             writeClaim(mark, back);
             LOG.info(
-                    "the backup begins in {} unless its location's owner is still running",
+                    "the backup starts in {}, unless the cluster that owns the backup location is still running",
                     Durations.format(Duration.ofNanos(claimNanos())));
         } else if (listedNanos - claimedNanos >= claimNanos()) {
             return claim;
@@ -402,7 +402,7 @@ final class Ownership {
         if (!isOwner()) {
             throw NotOwnerException.undecided();
         }
-        LOG.info("life {} of this cluster owns the backup's location", life);
+        LOG.info("this cluster (incarnation {}) now owns the backup location", life);
     }
 
     /// A share that is not mounted lists as empty, and may be back for the write. A first term would then displace
@@ -457,7 +457,7 @@ final class Ownership {
                 owners.delete(store, old);
             }
         } catch (IOException e) {
-            LOG.warn("an old claim stays in the backup's location: {}", e.getMessage());
+            LOG.warn("could not delete an outdated ownership claim from the backup location: {}", e.getMessage());
         }
     }
 }

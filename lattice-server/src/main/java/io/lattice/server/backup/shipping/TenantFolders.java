@@ -30,7 +30,7 @@ public final class TenantFolders implements SavedTenants {
     public static final SavedTenants NONE =
             (_, timeline) -> {
                 if (!timeline.isEmpty()) {
-                    throw new IOException("this node has no backup.to");
+                    throw new IOException("backup.to is not set on this node");
                 }
             };
 
@@ -63,7 +63,7 @@ public final class TenantFolders implements SavedTenants {
                         .write(store);
             } else {
                 // If the share is not mounted on this node, the mark would go to its own disk.
-                throw new IOException("this node does not find the timeline " + id);
+                throw new IOException("this node cannot find timeline " + id + " in its backup.to, which may not be mounted");
             }
         } catch (CancellationException e) {
             throw new IOException(e.getMessage(), e);

@@ -75,7 +75,7 @@ final class TenantShipper {
 
         UnrelatedException(HostedTenant tenant, SavedData hidden) {
             super(
-                    "its data does not descend from its backup, which has %3$s. While the tenant is empty, `lattice backup restore --tenant %1$s --into %1$s` with --from gets that back. After a write, restore group %2$s as in docs/backup.md. To keep the present data, run `lattice backup now --tenant %1$s --take-over`"
+                    "it is not backed up, because it did not start from its backup, which has %3$s. If the tenant is still empty, get that back with `lattice backup restore --from URL --tenant %1$s --into %1$s`. Otherwise restore group %2$s (docs/backup.md). To keep the present data instead, run `lattice backup now --tenant %1$s --take-over`."
                             .formatted(
                                     tenant.tenant().name(),
                                     tenant.tenant().group(),
@@ -344,7 +344,7 @@ final class TenantShipper {
             throw e;
         } catch (IOException | RuntimeException e) {
             LOG.warn(
-                    "the upkeep of the backup of tenant {} has failed: {}",
+                    "could not check and prune the backup of tenant {}: {}",
                     tenant.tenant().name(),
                     Marks.describe(e));
             LOG.debug("the cause", e);
@@ -513,7 +513,7 @@ final class TenantShipper {
         long requests = attemptedRequests;
         if (tenant.state().backup().getSegmentFailure().isEmpty()) {
             LOG.warn(
-                    "the backup of tenant {} fails, and is tried again: {}",
+                    "the backup of tenant {} failed, and will be retried: {}",
                     tenant.tenant().name(),
                     text);
         }

@@ -114,7 +114,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             return;
         }
         LOG.warn(
-                "timeline {} lacks objects that were written to it, or they are cut short or archived: a new base follows",
+                "objects of backup timeline {} are missing, truncated or archived, so the backup has a gap. It continues with a new full snapshot (base).",
                 id);
         var _ =
                 Marks.change(
@@ -152,7 +152,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             }
         }
         LOG.warn(
-                "timeline {} has segments that this cluster does not know: its disks are an old copy, or have been cloned. The backup continues in a new timeline",
+                "backup timeline {} has changes that this cluster did not write: this cluster's disks are an old copy, or have been cloned. The backup continues in a new timeline. If a clone is running, stop the cluster that you do not want.",
                 timeline.id());
         leave(now, !Marks.takesOver(now));
         return true;
@@ -216,7 +216,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
         }
         if (hasOutlivedErasure(folder, own, before)) {
             LOG.warn(
-                    "tenant {} has come back from before its erasure. Its backup continues in a new timeline",
+                    "the backup records tenant {} as erased, but this cluster has its data from before the erasure. Its backup continues in a new timeline.",
                     own.tenant());
             leave(before, !Marks.takesOver(before));
             return;
@@ -242,7 +242,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
     }
 
     private static String conflictWith(String timeline) {
-        return "another cluster, or another copy of these disks, has written the timeline %s beside this one, so a restore cannot choose. `lattice recover` compares them. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`"
+        return "another cluster, or a clone of this one, has also written to this backup (timeline %s), so a restore cannot tell which data to use. Run `lattice recover` to compare them. If this is the cluster to keep, stop the other one and run `lattice backup now --take-over`."
                 .formatted(timeline);
     }
 
@@ -250,7 +250,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             throws IOException {
         List<String> contenders = ownership.owners().contenders();
         if (!contenders.isEmpty()) {
-            return "the cluster that this one has succeeded (life %s) has come back, so a restore cannot choose. `lattice recover` compares them. Run `lattice backup now --take-over` on the one to keep"
+            return "the cluster that this one replaced (incarnation %s) has come back, so a restore cannot tell which data to use. Run `lattice recover` to compare them. Then run `lattice backup now --take-over` against the cluster that you want to keep."
                     .formatted(contenders.getLast());
         }
 

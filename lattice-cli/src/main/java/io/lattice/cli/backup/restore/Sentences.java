@@ -1,0 +1,20 @@
+package io.lattice.cli.backup.restore;
+
+import org.jspecify.annotations.Nullable;
+
+/// Embeds a message in another one. A message ends with a full stop only if it has several sentences.
+public final class Sentences {
+    private Sentences() {}
+
+    /// Returns a message without its final full stop.
+    public static String clause(@Nullable String message) {
+        String text = String.valueOf(message);
+        return text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
+    }
+
+    /// Returns a message followed by further sentences.
+    public static String join(@Nullable String message, String sentences) {
+        String text = clause(message);
+        return text + (text.endsWith("?") ? " " : ". ") + sentences;
+    }
+}
