@@ -23,7 +23,7 @@ public final class ClusterPin {
         if (found.isEmpty()) {
             return identified.contains(endpoint)
                     ? Status.UNAVAILABLE.withDescription(
-                            "%s no longer says which cluster it belongs to; check where it leads, and run the command again"
+                            "%s identified its cluster earlier in this command but no longer does, so it may now be a different server. Check where that address leads, and run the command again."
                                     .formatted(endpoint.getAuthority()))
                     : Status.OK;
         }
@@ -35,7 +35,7 @@ public final class ClusterPin {
         return found.equals(life)
                 ? Status.OK
                 : Status.PERMISSION_DENIED.withDescription(
-                        "found another cluster at %s (life %s); allowed the one that first responded at %s (life %s). Check --endpoints and any forwarded port, and run the command again"
+                        "%s belongs to a different cluster (incarnation %s) than the one that this command first reached at %s (incarnation %s). Check --endpoints and any forwarded port, and run the command again."
                                 .formatted(endpoint.getAuthority(), found, place, life));
     }
 }

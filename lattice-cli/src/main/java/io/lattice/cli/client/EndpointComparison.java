@@ -41,14 +41,14 @@ final class EndpointComparison {
         String clusters =
                 lives.entrySet().stream()
                         .map(life ->
-                                "%s (life %s)"
+                                "%s (incarnation %s)"
                                         .formatted(
                                                 String.join(",", life.getValue()), life.getKey()))
                         .collect(Collectors.joining(" and "));
         return lives.size() <= 1
                 ? Status.OK
                 : Status.FAILED_PRECONDITION.withDescription(
-                        "found different clusters at %s; allowed --endpoints of one cluster. `lattice status` says more"
+                        "the endpoints belong to different clusters, or to different copies of one: %s. Pass --endpoints of one cluster only. Run `lattice status` for details."
                                 .formatted(clusters));
     }
 

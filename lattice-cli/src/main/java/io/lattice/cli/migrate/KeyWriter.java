@@ -111,8 +111,8 @@ final class KeyWriter {
             String found = marked.getKvs(0).getValue().toStringUtf8();
             if (!found.startsWith(origin + " ")) {
                 throw new IOException(
-                        "--to: found the mark \"%s\"; allowed without --overwrite is that of a migration from %s"
-                                .formatted(found, origin));
+                        "the new cluster (--to) was used by another migration or by other clients: its key %s says \"%s\", but this migration is from %s. Check --from and --to, or pass --overwrite to replace all keys in the new cluster."
+                                .formatted(MARK.toStringUtf8(), found, origin));
             }
             since = marked.getKvs(0).getModRevision() + (found.endsWith(ANNOUNCES) ? 1 : 0);
         }
@@ -141,7 +141,7 @@ final class KeyWriter {
 
     private static IOException inUse(String foreign) {
         return new IOException(
-                "--to: found \"%s\", which somebody else has put; allowed without --overwrite is a cluster that nobody uses yet"
+                "the new cluster (--to) is already in use: another client wrote the key \"%s\". Migrate to an unused cluster, or stop its clients and pass --overwrite, which discards what they wrote."
                         .formatted(foreign));
     }
 
@@ -252,7 +252,7 @@ final class KeyWriter {
     private static IOException tooLarge(Change change, EtcdException refusal) {
         ByteString key = change.key();
         return new IOException(
-                "the key \"%s\" and its value have %d bytes, more than the target allows: raise its limits.request_bytes (--max-request-bytes), and run the command again (%s)"
+                "the key \"%s\" and its value have %d bytes, more than the new cluster accepts (%s). Raise its limits.request_bytes (--max-request-bytes), and run the command again."
                         .formatted(
                                 key.substring(0, Math.min(key.size(), NAMED_KEY_BYTES_MAX))
                                         .toStringUtf8(),
@@ -307,7 +307,7 @@ final class KeyWriter {
     private static long revisionOf(ByteString mark, RangeResponse found) throws IOException {
         if (found.getKvsCount() == 0 || !found.getKvs(0).getValue().equals(mark)) {
             throw new IOException(
-                    "--to: the key \"%s\" has changed: another migration goes on in this one's place"
+                    "another migration has started to write to the new cluster (--to) and changed the key \"%s\", so this one stops. Run only one migration at a time."
                             .formatted(MARK.toStringUtf8()));
         }
         return found.getKvs(0).getModRevision();

@@ -111,7 +111,7 @@ final class LeaseCopies implements AutoCloseable {
         shortened++;
         if (shortened <= NAMED_MAX) {
             out.printf(
-                    "warning: the lease %016x has a TTL of %d s, but only of %d s in the new cluster%n",
+                    "warning: the lease %016x has a TTL of %d s, but only %d s in the new cluster%n",
                     id, ttl, copiedTtl);
         }
     }
@@ -134,7 +134,7 @@ final class LeaseCopies implements AutoCloseable {
         if (shortened > shortenedReported) {
             shortenedReported = shortened;
             out.printf(
-                    "warning: leases with a shorter TTL in the new cluster, whose keys may vanish early: %,d; raise its maximum (lease_ttl_max_ms), revoke them there, and run this command again%n",
+                    "warning: %,d lease(s) got a shorter TTL in the new cluster, so their keys may expire early. Raise lease_ttl_max_ms in the new cluster, revoke those leases there, and run this command again.%n",
                     shortened);
         }
     }

@@ -33,7 +33,7 @@ public final class Migration implements AutoCloseable {
     private static final Comparator<ByteString> ORDER =
             ByteString.unsignedLexicographicalComparator();
     private static final String LEASE_ENDED =
-            "a lease has ended in the new cluster only: comparing all keys again";
+            "a lease expired or was revoked in the new cluster, but still exists in the old one; comparing all keys again";
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final EtcdClient from;
@@ -74,7 +74,7 @@ public final class Migration implements AutoCloseable {
         KeyWriter writer = KeyWriter.open(to, origin, overwrite);
         requireTwoClusters(writer);
         out.println(
-                "not copied: revisions and versions of the keys, what they were before, users and roles");
+                "not copied: the keys' revisions, versions and history, and users and roles");
         boolean done = false;
         while (!done) {
             try {
@@ -85,7 +85,7 @@ public final class Migration implements AutoCloseable {
                 }
                 out.println(
                         e.isCompacted()
-                                ? "what comes next was compacted meanwhile: comparing all keys again"
+                                ? "the old cluster compacted revisions that were not copied yet; comparing all keys again"
                                 : LEASE_ENDED);
             }
         }
@@ -94,7 +94,7 @@ public final class Migration implements AutoCloseable {
     private void requireTwoClusters(KeyWriter writer) throws IOException, InterruptedException {
         RangeResponse marked = from.range(RangeRequest.newBuilder().setKey(KeyWriter.MARK));
         if (marked.getKvsCount() > 0 && writer.hasWritten(marked.getKvs(0))) {
-            throw new IOException("--to: found the cluster of --from; allowed another one");
+            throw new IOException("--from and --to are the same cluster. Pass the endpoints of the new cluster to --to.");
         }
     }
 
@@ -139,12 +139,12 @@ public final class Migration implements AutoCloseable {
                 copy = present.next();
             }
             if (isReportDue()) {
-                out.printf("%,d of %,d keys%n", compared, counted.getCount());
+                out.printf("compared %,d of %,d keys%n", compared, counted.getCount());
             }
         }
         writer.flush();
         out.printf(
-                "copied: %,d keys, of which %,d were written, and %,d others deleted%n",
+                "copied: %,d keys compared, %,d written, %,d extra keys deleted from the new cluster%n",
                 compared, written, deleted);
         return revision;
     }
@@ -203,7 +203,7 @@ public final class Migration implements AutoCloseable {
             if (hasLostLease()) {
                 return false;
             }
-            out.printf("all is copied up to revision %d%n", changes.reached());
+            out.printf("everything is copied up to revision %d%n", changes.reached());
             return true;
         }
     }
@@ -250,7 +250,7 @@ public final class Migration implements AutoCloseable {
             return 0;
         }
         if (reached != told) {
-            out.printf("in step at revision %d%n", reached);
+            out.printf("in sync at revision %d%n", reached);
         }
         return reached;
     }

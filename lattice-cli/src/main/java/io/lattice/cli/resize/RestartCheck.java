@@ -43,7 +43,7 @@ final class RestartCheck {
                 lostNanos = System.nanoTime();
             }
             return System.nanoTime() - lostNanos < OUTAGE_NANOS
-                    ? Optional.of("waiting to see whether the cluster has a majority")
+                    ? Optional.of("most members are not healthy; waiting to see whether the cluster regains quorum")
                     : Optional.empty();
         }
         lostNanos = null;
@@ -51,7 +51,7 @@ final class RestartCheck {
             return Optional.empty();
         }
         return Optional.of(
-                "waiting for %s to be healthy, because a restart of %s would cost the majority"
+                "waiting for %s to be healthy, because restarting %s now would make the cluster lose quorum"
                         .formatted(down, members.getLast()));
     }
 }

@@ -80,13 +80,13 @@ final class LiveMembers implements AutoCloseable {
                     return "member %s responds, and runs etcd %s"
                             .formatted(etcd.uniqueName(member), status.getVersion());
                 }
-                failures.add(url.getAuthority() + " is another member");
+                failures.add(url.getAuthority() + " is the address of a different member");
             } catch (EtcdException e) {
-                failures.add(String.valueOf(e.getMessage()));
+                failures.add(String.valueOf(e.getMessage()).replaceFirst("\\.$", ""));
             }
         }
         throw new IOException(
-                "member %s cannot be checked (%s). If it is down, the takeover may wait for it, so start or remove it. Otherwise correct --endpoints, --user or the certificates"
+                "cannot check member %s (%s). If it is down, start it or remove it from the cluster, because the in-place migration may wait for it. Otherwise correct --endpoints, --user or the certificates."
                         .formatted(etcd.uniqueName(member), String.join("; ", failures)));
     }
 
@@ -112,7 +112,7 @@ final class LiveMembers implements AutoCloseable {
             }
             if (attempt == COMPARISONS_MAX) {
                 throw new IOException(
-                        "found different keys, users or permissions on %s; allowed the same on all voters. Replace the members whose data is wrong"
+                        "etcd's voting members do not have the same data: keys, users or permissions differ between %s. Replace the members whose data is wrong before you migrate."
                                 .formatted(
                                         sides.stream()
                                                 .map(List::toString)

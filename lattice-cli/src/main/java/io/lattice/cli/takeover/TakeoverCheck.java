@@ -55,10 +55,10 @@ public final class TakeoverCheck {
         try {
             if (!(EtcdCommandLine.read(options, environment, Path.of("").toAbsolutePath(), scratch)
                     instanceof EtcdCommandLine.Start start)) {
-                problem("found --help or --version; allowed the options with which etcd runs");
+                problem("etcd's options include --help or --version, so there is nothing to check. After --, pass the options that etcd runs with.");
             } else if (start.etcd().isEmpty()) {
                 problem(
-                        "--data-dir: found no readable data of etcd in %s; allowed the directory of the running member"
+                        "there is no readable etcd data in %s. Set --data-dir to the data directory of the running member, and run the check as the user that runs etcd."
                                 .formatted(start.folder()));
             } else {
                 check(start, start.etcd().get());
@@ -68,8 +68,8 @@ public final class TakeoverCheck {
         }
         out.println(
                 failed
-                        ? "Keep etcd running. Mend the problems, and check again."
-                        : "This member can be taken over. Check each member before you stop etcd.");
+                        ? "Keep etcd running. Fix the problems above, and run this check again."
+                        : "This member is ready for an in-place migration. Check every member before you stop etcd.");
         return !failed;
     }
 
@@ -81,14 +81,14 @@ public final class TakeoverCheck {
         }
         if (start.forceNewCluster() && etcd.members().size() > 1) {
             problem(
-                    "found --force-new-cluster, with which this member would leave the others; allowed options without it");
+                    "etcd's options include --force-new-cluster, which would split this member off from the others. Remove that option before you migrate.");
         }
         TakenOverMember member =
                 new TakenOverMember(
                         start.config(), etcd, scratch.resolve("store"), scratch.resolve("log"));
         step(() -> {
             member.check();
-            return "the options, the log and the members are understood";
+            return "Lattice can use etcd's options, write-ahead log and member list";
         });
         step(() -> checkFolder(start.folder(), etcd));
         TlsFiles peerTls = start.config().cluster().tls();
@@ -114,17 +114,17 @@ public final class TakeoverCheck {
     private static String checkCaller(TlsFiles caller) throws IOException {
         if (!TlsMaterial.load(caller).isForClients()) {
             throw new IOException(
-                    "found the peer certificate %s without the usage clientAuth; allowed one with it, or --peer-client-cert-file"
+                    "the peer certificate %s lacks the extended key usage clientAuth, so this member cannot connect to the others. Reissue it with clientAuth, or pass a certificate that has it with --peer-client-cert-file."
                             .formatted(caller.chain()));
         }
-        return "the peer certificate may call other members";
+        return "the peer certificate is valid for connecting to other members";
     }
 
     private static String checkFolder(Path folder, EtcdDirectory etcd) throws IOException {
         DirectorySwap.requireMovable(folder);
         if (!Files.isWritable(folder)) {
             throw new IOException(
-                    "--data-dir: found %s, which this user cannot write; allowed a writable directory"
+                    "this user cannot write to --data-dir %s. Run the check as the user that runs etcd, or make the directory writable."
                             .formatted(folder));
         }
         requireSpace("--data-dir", folder, SPACE_FACTOR * Files.size(etcd.database()));
@@ -148,7 +148,7 @@ public final class TakeoverCheck {
         long free = Files.getFileStore(directory).getUsableSpace();
         if (free < bytes) {
             throw new IOException(
-                    "%s: found %s of free space; allowed %s or more"
+                    "not enough disk space for %s: %s is free, but the conversion needs at least %s"
                             .formatted(option, Table.bytes(free), Table.bytes(bytes)));
         }
     }
@@ -158,10 +158,10 @@ public final class TakeoverCheck {
             out.println("OK:      " + step.run());
         } catch (EtcdException e) {
             problem(
-                    e.getMessage()
-                            + (e.hasCode(Status.Code.PERMISSION_DENIED)
-                                    ? ". The check needs the role root: add --user root"
-                                    : ""));
+                    e.hasCode(Status.Code.PERMISSION_DENIED)
+                            ? String.valueOf(e.getMessage()).replaceFirst("\\.$", "")
+                                    + ". The check needs the role root, so add --user root."
+                            : String.valueOf(e.getMessage()));
         } catch (IOException | StorageException e) {
             problem(String.valueOf(e.getMessage()));
         }

@@ -22,7 +22,7 @@ final class AccessWarnings {
                 .filter(access -> access.getState() == AccessStatus.State.OPEN)
                 .ifPresent(access ->
                         err.printf(
-                                "lattice: warning: the cluster is open: every certificate that was never listed may use the default tenant%s. `lattice cluster close --admin IDENTITY` closes it, once any upgrade is finished%n",
+                                "lattice: warning: the cluster is open: any trusted client certificate that was never assigned to a tenant can use the default tenant%s. To refuse such certificates, run `lattice cluster close --admin IDENTITY`, after any upgrade in progress has finished.%n",
                                 access.getConfiguredAdministratorsCount() == 0
                                         ? " and administer all tenants"
                                         : ""));
@@ -36,7 +36,7 @@ final class AccessWarnings {
     static void ofUnconfirmed(AccessStatus access, PrintWriter err) {
         for (String node : access.getUnconfirmedNodesList()) {
             err.printf(
-                    "lattice: warning: node %s has not confirmed the latest change. If it is cut off or runs an older version, it may admit clients that the others refuse. `lattice cluster access` asks it again%n",
+                    "lattice: warning: node %s has not confirmed the latest change. If it is unreachable or runs an older version, it may accept clients that the other nodes refuse. Run `lattice cluster access` to check it again.%n",
                     node);
         }
     }
@@ -53,7 +53,7 @@ final class AccessWarnings {
                                     .describeAccess(request)));
         } catch (EtcdException e) {
             err.println(
-                    "lattice: warning: the cluster's access was not checked: " + e.getMessage());
+                    "lattice: warning: the change was made, but the cluster's access rules could not be checked afterwards: " + e.getMessage());
             return Optional.empty();
         }
     }

@@ -15,12 +15,12 @@ import picocli.CommandLine.Option;
         name = "cancel",
         sortOptions = false,
         description = {
-            "Stop following etcd, and delete the tenant's copy of it.",
-            "etcd is not changed. A backup of the copy gets the last changes, and stays."
+            "Stop replicating from etcd, and delete the tenant's copy of its data.",
+            "etcd is not changed. If the copy is backed up, the backup receives the last changes and is kept."
         })
 final class AdoptCancelCommand extends AdminCommand {
     static final String CLOSED =
-            "The tenant refuses clients until `lattice adopt start`, a restore, or `lattice adopt finish`";
+            "The tenant refuses clients until you run `lattice adopt start` again, restore a backup into it, or open it empty with `lattice adopt finish`.";
 
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
 
@@ -42,7 +42,7 @@ final class AdoptCancelCommand extends AdminCommand {
         if (!status.hasAdoption()) {
             say(
                     status,
-                    "tenant %s follows no etcd, so nothing was changed"
+                    "tenant %s is not replicating from an etcd cluster, so nothing was changed"
                             .formatted(status.getTenant()));
             return;
         }
@@ -74,7 +74,7 @@ final class AdoptCancelCommand extends AdminCommand {
                 status.getProblem().isEmpty()
                         ? ""
                         : "The copy may have data that etcd has lost (%s). "
-                                .formatted(status.getProblem());
+                                .formatted(TenantText.clause(status.getProblem()));
         return "%sDelete the copy of %s in tenant %s, at revision %d?"
                 .formatted(
                         warning,

@@ -14,14 +14,14 @@ import picocli.CommandLine.Option;
         name = "finish",
         sortOptions = false,
         description = {
-            "After a switch, make sure that etcd is unchanged and fenced, and forget it.",
+            "After a switch, check that etcd is unchanged and fenced against writes, and disconnect from it.",
             "You can then stop etcd, and remove its section from the configuration.",
             "After `adopt cancel`, open the empty tenant to clients."
         })
 final class AdoptFinishCommand extends AdminCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
 
-    @Option(names = "--force", description = "Forget etcd without checking or fencing it.")
+    @Option(names = "--force", description = "Finish without checking or fencing etcd.")
     private boolean force;
 
     AdoptFinishCommand(Map<String, String> environment) {
@@ -51,7 +51,7 @@ final class AdoptFinishCommand extends AdminCommand {
         } while (waitsFor(status.getWaitingFor()));
         say(
                 status,
-                "the adoption of tenant %s is finished; etcd %s"
+                "the adoption of tenant %s is finished, and etcd %s"
                         .formatted(
                                 status.getTenant(),
                                 force ? "was neither checked nor fenced again" : "can be stopped"));

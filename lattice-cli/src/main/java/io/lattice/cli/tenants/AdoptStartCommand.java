@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
         name = "start",
         sortOptions = false,
         description = {
-            "Copy a running etcd into an unused tenant, and follow it.",
-            "It first prints what that costs etcd, and what a switch will need.",
+            "Copy a running etcd into an unused tenant, and keep replicating its changes.",
+            "It first prints the load that this puts on etcd, and what a switch will require.",
             "The nodes do the work, and change no data in etcd. The tenant gets etcd's users."
         })
 final class AdoptStartCommand extends AdminCommand {
@@ -44,11 +44,11 @@ final class AdoptStartCommand extends AdminCommand {
         AdoptionStatus status = cluster.admin(admin -> admin.startAdoption(request));
         say(
                 status,
-                "tenant %1$s follows the source %2$s; `lattice adopt status --tenant %1$s` shows the progress"
+                "tenant %1$s is now replicating from the etcd source %2$s. Run `lattice adopt status --tenant %1$s` to see the progress."
                         .formatted(status.getTenant(), source));
         if (tenant.name().isEmpty()) {
             err().println(
-                            "lattice: if etcd has authentication enabled, your commands now need its login, such as --user root");
+                            "lattice: if etcd has authentication enabled, your commands now need the credentials of an etcd user, such as --user root");
         }
     }
 }

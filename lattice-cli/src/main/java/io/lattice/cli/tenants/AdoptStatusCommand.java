@@ -22,8 +22,8 @@ import picocli.CommandLine.Mixin;
         name = "status",
         sortOptions = false,
         description = {
-            "Show how far a tenant has followed etcd, and whether both are equal.",
-            "The exit status is 1 unless a switch is safe, or was made and verified."
+            "Show the progress of replication from etcd, and whether the copy matches etcd.",
+            "The exit status is 0 if a switch is safe, or was made and verified. Otherwise it is 1."
         })
 final class AdoptStatusCommand extends ClusterCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
@@ -88,7 +88,7 @@ final class AdoptStatusCommand extends ClusterCommand {
                     Moments.format(adoption.getRelayedSecond()));
         }
         if (report.getCurrentSecond() > 0 && attempt.getStage() != SwitchAttempt.Stage.DONE) {
-            out.printf("Lag:     it has all that etcd had %d s ago%n", status.getLagSeconds());
+            out.printf("Lag:     the copy has everything that etcd had %d s ago%n", status.getLagSeconds());
         }
         if (report.hasComparison()) {
             HashComparison last = report.getComparison();
@@ -118,33 +118,33 @@ final class AdoptStatusCommand extends ClusterCommand {
             out.printf("Alarm:   etcd has %s%n", report.getAlarm());
         }
         if (!report.getGivingWay().isEmpty()) {
-            out.printf("Budget:  %s%n", report.getGivingWay());
+            out.printf("Delayed: %s%n", report.getGivingWay());
         }
     }
 
     private static String verdict(AdoptionStatus status) {
         if (status.getVerified() && status.getState() == AdoptionStatus.State.SWITCHED) {
-            return "The tenant serves, and etcd is fenced. Run `lattice adopt finish`.";
+            return "The tenant is serving clients, and etcd is fenced against writes. Run `lattice adopt finish`.";
         }
         if (status.getVerified()) {
             return "The copy is up to date and verified.%n%s."
                     .formatted(
                             status.getSwitchable()
                                     ? "A switch is safe"
-                                    : "A switch is not safe: " + status.getBypass());
+                                    : "A switch is not safe: " + TenantText.clause(status.getBypass()));
         }
         return switch (status.getState()) {
             case NONE ->
-                    "Tenant %s follows no etcd.".formatted(status.getTenant())
-                            + (status.getClosed() ? " " + AdoptCancelCommand.CLOSED + "." : "");
+                    "Tenant %s is not replicating from an etcd cluster.".formatted(status.getTenant())
+                            + (status.getClosed() ? " " + AdoptCancelCommand.CLOSED : "");
             case CANCELLING -> "The copy is being deleted.";
             case STOPPED ->
-                    "PROBLEM: %s.%nThe copy stays as it is. To follow etcd again, start in another tenant, or cancel and start."
-                            .formatted(status.getProblem());
+                    "PROBLEM: %s.%nReplication has stopped, and the copy is kept as it is. To replicate again, run `lattice adopt start` for another tenant, or delete this copy with `lattice adopt cancel` and start again."
+                            .formatted(TenantText.clause(status.getProblem()));
             case COPYING, FOLLOWING, SWITCHING, SWITCHED, UNRECOGNIZED ->
                     status.getProblem().isEmpty()
-                            ? "Waiting for %s.".formatted(status.getWaitingFor())
-                            : "PROBLEM: %s.".formatted(status.getProblem());
+                            ? "Waiting for %s.".formatted(TenantText.clause(status.getWaitingFor()))
+                            : "PROBLEM: %s.".formatted(TenantText.clause(status.getProblem()));
         };
     }
 }

@@ -16,16 +16,16 @@ import picocli.CommandLine.Option;
         name = "switch",
         sortOptions = false,
         description = {
-            "Let the tenant serve instead of the etcd that it follows, and fence that etcd.",
+            "Switch clients over from etcd to the tenant's copy, and fence etcd so that it refuses writes.",
             "All clients must already use Lattice's endpoints. Their writes pause briefly.",
-            "If the switch fails, etcd serves as before."
+            "If the switch fails, etcd keeps serving as before."
         })
 final class AdoptSwitchCommand extends AdminCommand {
     @Mixin private AdoptingTenant tenant = new AdoptingTenant();
 
     @Option(
             names = "--force",
-            description = "Switch even if clients bypass Lattice, or that is unknown.")
+            description = "Switch even if some clients still connect to etcd directly, or if that cannot be checked.")
     private boolean force;
 
     AdoptSwitchCommand(Map<String, String> environment) {
@@ -56,7 +56,7 @@ final class AdoptSwitchCommand extends AdminCommand {
         }
         say(
                 status,
-                "tenant %1$s serves from revision %2$d on, and etcd is fenced; run `lattice adopt finish --tenant %1$s` before you stop etcd"
+                "tenant %1$s is serving clients from revision %2$d on, and etcd is fenced against writes. Run `lattice adopt finish --tenant %1$s` before you stop etcd."
                         .formatted(status.getTenant(), attempt.getRevision()));
     }
 
@@ -66,8 +66,10 @@ final class AdoptSwitchCommand extends AdminCommand {
             return tenant.describe(cluster);
         } catch (IOException e) {
             throw new IOException(
-                    "the result of the switch is unknown; `lattice adopt status --tenant %s` shows it once the cluster responds: %s"
-                            .formatted(last.getTenant(), e.getMessage()),
+                    "the result of the switch is unknown: %s. Once the cluster responds, run `lattice adopt status --tenant %s` to see it."
+                            .formatted(
+                                    TenantText.clause(String.valueOf(e.getMessage())),
+                                    last.getTenant()),
                     e);
         }
     }

@@ -16,9 +16,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "balance",
         sortOptions = false,
-        description = {"Move tenants, one at a time, until the groups hold about the same."})
+        description = {"Move tenants, one at a time, until all Raft groups store about the same amount of data."})
 final class BalanceCommand extends AdminCommand {
-    @Option(names = "--dry-run", description = "Show the moves, and make none of them.")
+    @Option(names = "--dry-run", description = "Show the planned moves without making them.")
     private boolean dryRun;
 
     BalanceCommand(Map<String, String> environment) {
@@ -31,7 +31,7 @@ final class BalanceCommand extends AdminCommand {
                 cluster.admin(admin -> admin.planBalance(PlanBalanceRequest.getDefaultInstance()));
         for (String group : plan.getSkippedGroupsList()) {
             err().printf(
-                            "lattice: warning: group %s is left out, because it is not ready%n",
+                            "lattice: warning: group %s is not ready, so it is left out of the balancing. Run `lattice group list` to see its state.%n",
                             group);
         }
         print(plan, out -> describe(plan, out));
@@ -59,7 +59,7 @@ final class BalanceCommand extends AdminCommand {
         }
         if (failed > 0) {
             throw new IOException(
-                    "%d of %d moves have failed".formatted(failed, plan.getMovesCount()));
+                    "%d of %d tenant moves failed. The warnings above give the reasons.".formatted(failed, plan.getMovesCount()));
         }
     }
 

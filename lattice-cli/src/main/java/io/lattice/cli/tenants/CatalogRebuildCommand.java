@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
         name = "rebuild",
         sortOptions = false,
         description = {
-            "End a conflict between the catalog in group g1 and the copy of a node.",
+            "Resolve a conflict between the catalog in group g1 and a node's copy of the catalog.",
             "It prints the changes first. Revoked identities stay revoked, and no data is deleted."
         })
 final class CatalogRebuildCommand extends AdminCommand {
@@ -23,10 +23,10 @@ final class CatalogRebuildCommand extends AdminCommand {
             names = "--from-node",
             paramLabel = "NODE",
             description =
-                    "Replace the catalog by the copy of this node, which lattice status names.")
+                    "Replace the catalog with this node's copy. `lattice status` names the node.")
     private String node = "";
 
-    @Option(names = "--keep", description = "Replace the nodes' copies by the catalog instead.")
+    @Option(names = "--keep", description = "Keep the catalog, and replace the nodes' copies with it.")
     private boolean keep;
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -38,7 +38,7 @@ final class CatalogRebuildCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         if (keep != node.isEmpty()) {
-            throw misused("exactly one of --from-node and --keep is needed");
+            throw misused("pass either --from-node NODE to use that node's copy of the catalog, or --keep to keep the current catalog, but not both");
         }
         // The conflict is what keeps the nodes in different lives.
         cluster.allowSeveralLives();
@@ -50,6 +50,6 @@ final class CatalogRebuildCommand extends AdminCommand {
         request.setPlan(plan.getPlan());
         say(
                 cluster.admin(admin -> admin.rebuildCatalog(request.build())),
-                "the catalog is rebuilt; `lattice status` shows whether a tenant lacks its data");
+                "the catalog is rebuilt. Run `lattice status` to check whether any tenant is missing its data.");
     }
 }

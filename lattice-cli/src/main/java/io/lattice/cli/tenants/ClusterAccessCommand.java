@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
         name = "access",
         sortOptions = false,
         description =
-                "Show whether the cluster is closed, its administrators and the revoked identities.")
+                "Show whether the cluster is open or closed to unlisted certificates, who its administrators are, and which identities are revoked.")
 final class ClusterAccessCommand extends AdminCommand {
     ClusterAccessCommand(Map<String, String> environment) {
         super(environment);

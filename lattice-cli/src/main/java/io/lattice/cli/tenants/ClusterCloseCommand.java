@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
         name = "close",
         sortOptions = false,
         description = {
-            "Name the administrators, and refuse the certificates that nobody lists.",
-            "Clients of the default tenant then need `lattice tenant set default --identity`.",
+            "Set the administrators, and refuse client certificates that belong to no tenant or administrator.",
+            "Clients of the default tenant must then be listed with `lattice tenant set default --identity`.",
             "Run it again to replace the administrators."
         })
 final class ClusterCloseCommand extends AdminCommand {
@@ -30,7 +30,7 @@ final class ClusterCloseCommand extends AdminCommand {
             split = ",",
             required = true,
             description =
-                    "A common name or subject alternative name. Your own certificate must be among them.")
+                    "The common name or subject alternative name of an administrator's certificate. Your own certificate must be among them.")
     private List<String> administrators = new ArrayList<>();
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -58,10 +58,10 @@ final class ClusterCloseCommand extends AdminCommand {
                                 "lattice: warning: the former administrator %s %s%n",
                                 former,
                                 access.getConfiguredAdministratorsList().contains(former)
-                                        ? "is still in admin.identities"
+                                        ? "is still an administrator, because admin.identities in the configuration lists it"
                                         : access.getRevokedList().contains(former)
-                                                ? "is revoked"
-                                                : "remains a tenant's client");
+                                                ? "is revoked, so its certificate is now refused"
+                                                : "can still connect as a client of a tenant");
             }
         }
         AccessWarnings.ofUnconfirmed(access, err());
@@ -73,13 +73,13 @@ final class ClusterCloseCommand extends AdminCommand {
 
     private void confirm(ConnectedClients cutOff) throws IOException {
         for (String name : cutOff.getNamesList()) {
-            err().println("lattice: warning: closing cuts off the open connections of " + name);
+            err().println("lattice: warning: closing the cluster will cut off the connected client " + name);
         }
         for (String node : cutOff.getSilentNodesList()) {
-            err().printf("lattice: warning: node %s has not named its clients%n", node);
+            err().printf("lattice: warning: node %s did not report its connected clients, so closing the cluster may cut off more clients than are listed here%n", node);
         }
         err().println(
-                        "lattice: warning: the default tenant's clients are locked out unless it lists them, which `lattice tenant set default --identity` does. `lattice cluster open` takes a closing back");
+                        "lattice: warning: closing the cluster locks out the default tenant's clients, unless you list their certificates with `lattice tenant set default --identity`. To undo it, run `lattice cluster open`.");
         err().flush();
         if (Confirmation.isAtTerminal()) {
             confirmation.require("Close the cluster?");

@@ -14,8 +14,8 @@ import picocli.CommandLine.Mixin;
         name = "open",
         sortOptions = false,
         description = {
-            "Take back `lattice cluster close`.",
-            "Revoked identities stay revoked. The default tenant lists the former administrators."
+            "Undo `lattice cluster close`, and accept unlisted client certificates again.",
+            "Revoked identities stay revoked. The former administrators become identities of the default tenant."
         })
 final class ClusterOpenCommand extends AdminCommand {
 
@@ -28,15 +28,15 @@ final class ClusterOpenCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         confirmation.require(
-                "Every certificate that was never listed can then administer the cluster and reach its tenants. Open it?");
+                "Any trusted client certificate that was never assigned to a tenant will be able to administer the cluster and reach its tenants. Open the cluster?");
         AccessStatus access =
                 cluster.admin(admin -> admin.openCluster(OpenClusterRequest.getDefaultInstance()));
         if (access.getState() == AccessStatus.State.CLOSED) {
             throw new IOException(
-                    "the closing is taken back, but this node still refuses unlisted certificates: check that its tenants.default_tenant_open is true");
+                    "`lattice cluster close` was undone, but the node that answered still refuses unlisted certificates. Check that tenants.default_tenant_open is true in its configuration.");
         }
         say(
                 access,
-                "the cluster is open. The default tenant lists its former administrators, so keep them in `lattice tenant set default --identity`");
+                "the cluster is open. The former administrators are now identities of the default tenant. Include them whenever you run `lattice tenant set default --identity`, which revokes the identities that you leave out.");
     }
 }

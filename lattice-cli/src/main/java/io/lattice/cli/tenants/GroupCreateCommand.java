@@ -34,7 +34,7 @@ final class GroupCreateCommand extends AdminCommand {
         while (!status.getReady()) {
             if (System.nanoTime() - end > 0) {
                 throw new IOException(
-                        "group %s is not ready after %s: the logs of its nodes say what it waits for"
+                        "group %s was created, but is still not ready after %s. Check the logs of its nodes to see what it is waiting for."
                                 .formatted(group, Durations.format(WAIT_MAX)));
             }
             Thread.sleep(POLL_PAUSE);

@@ -23,13 +23,13 @@ final class GroupRemoveCommand extends AdminCommand {
     @Option(
             names = "--lost",
             description =
-                    "Give up the data of a group that does not respond. Its tenants stay, and wait to be restored.")
+                    "Abandon the data of a group that does not respond. Its tenants remain defined, and must be restored from a backup.")
     private boolean lost;
 
     @Option(
             names = "--to",
             paramLabel = "GROUP",
-            description = "The group for those tenants (default: the one that stores least).")
+            description = "With --lost: the group that gets those tenants (default: the one with the least data).")
     private String to = "";
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -46,7 +46,7 @@ final class GroupRemoveCommand extends AdminCommand {
                 cluster.admin(admin -> admin.removeGroup(request.setDryRun(true).build()));
         if (plan.getLostTenantsCount() > 0) {
             confirmation.requireName(
-                    "These tenants lose all that their backups lack: %s. Type the group's name to go on:"
+                    "These tenants will lose all data that is not in their backups: %s. Type the group's name to continue:"
                             .formatted(String.join(", ", plan.getLostTenantsList())),
                     group);
         }
@@ -62,12 +62,12 @@ final class GroupRemoveCommand extends AdminCommand {
                     for (String tenant : result.getLostTenantsList()) {
                         if (result.containsMovedCopies(tenant)) {
                             out.printf(
-                                    "lattice: tenant %1$s was moving, and its copy in group %2$s waits for `lattice tenant create %1$s --keep-data --group %2$s`%n",
+                                    "lattice: tenant %1$s was being moved, and group %2$s has a copy of its data. To use that copy, run `lattice tenant create %1$s --keep-data --group %2$s`.%n",
                                     tenant, result.getMovedCopiesOrThrow(tenant));
                             continue;
                         }
                         out.printf(
-                                "lattice: tenant %1$s has lost its data, and waits in group %2$s for `lattice backup restore --tenant %1$s --into %1$s --bump-revision 1000000000 --mark-compacted` with --from and the backup's location%n",
+                                "lattice: tenant %1$s has lost its data, and is now assigned to group %2$s. To restore it, run `lattice backup restore --tenant %1$s --into %1$s --bump-revision 1000000000 --mark-compacted`, adding --from with the backup's location.%n",
                                 tenant, result.getTo());
                     }
                 });

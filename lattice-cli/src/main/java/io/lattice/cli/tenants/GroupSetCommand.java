@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
         name = "set",
         sortOptions = false,
         description = {
-            "Change the voters of a Raft group. The old ones leave once the new ones vote."
+            "Change the voting members of a Raft group. The old members are removed once the new ones can vote."
         })
 final class GroupSetCommand extends AdminCommand {
     @Mixin private GroupVoters voters = new GroupVoters();
@@ -31,6 +31,6 @@ final class GroupSetCommand extends AdminCommand {
         do {
             response = cluster.admin(admin -> admin.updateGroup(request));
         } while (waitsFor(response.getWaitingFor()));
-        say(response, "group %s is on %s".formatted(group, String.join(", ", voters.nodes())));
+        say(response, "group %s now runs on %s".formatted(group, String.join(", ", voters.nodes())));
     }
 }

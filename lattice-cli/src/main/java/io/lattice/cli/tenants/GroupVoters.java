@@ -15,7 +15,7 @@ final class GroupVoters {
             paramLabel = "NODE",
             split = ",",
             required = true,
-            description = "All its voters, usually three.")
+            description = "The full list of the group's voting members, usually three nodes.")
     private List<String> nodes = new ArrayList<>();
 
     String group() {

@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
         name = "add",
         sortOptions = false,
         description = {
-            "Add a node to the cluster, so that it may start and be given groups.",
-            "For a node that has moved, record the address at which it now runs."
+            "Add a node to the cluster, so that it can start and host Raft groups.",
+            "For an existing node whose address has changed, record the new address."
         })
 final class NodeAddCommand extends AdminCommand {
     @Parameters(index = "0", paramLabel = "NODE", description = "The node's cluster.node_id.")
@@ -24,7 +24,7 @@ final class NodeAddCommand extends AdminCommand {
     @Parameters(
             index = "1",
             paramLabel = "HOST:PORT",
-            description = "Where the other nodes reach its Raft port.")
+            description = "The address at which the other nodes reach its Raft port.")
     private String address = "";
 
     NodeAddCommand(Map<String, String> environment) {
@@ -40,7 +40,7 @@ final class NodeAddCommand extends AdminCommand {
                 " is now listed at "
                         + address
                         + (added.getGroupsList().contains(StandaloneManifest.GROUP)
-                                ? ". Unless it was forced there, group g1 also needs `etcdctl member update`"
+                                ? ". Also run `etcdctl member update` to give group g1 the new address, unless a forced recovery at that address has already done so."
                                 : "");
         say(added, "node " + node + (added.getReachable() ? moved : " is added"));
     }

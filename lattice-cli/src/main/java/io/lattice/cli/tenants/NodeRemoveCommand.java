@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
         name = "remove",
         sortOptions = false,
         description = {
-            "Replace a node by other nodes in all its groups, and then remove it.",
-            "Keep the node running until this command has ended, unless it is lost."
+            "Replace a node with other nodes in all its Raft groups, and then remove it from the cluster.",
+            "Keep the node running until this command has finished, unless the node is already lost."
         })
 final class NodeRemoveCommand extends AdminCommand {
     @Parameters(index = "0", paramLabel = "NODE", description = "The node's cluster.node_id.")
@@ -40,12 +40,12 @@ final class NodeRemoveCommand extends AdminCommand {
             response = cluster.admin(admin -> admin.removeNode(request));
         } while (waitsFor(response.getWaitingFor()));
         err().printf(
-                        "lattice: warning: node %s keeps the data of its former groups, which `lattice tenant erase` does not reach. It moves what it leaves to left/ in its paths.data_dir and paths.wal_dir%n",
+                        "lattice: warning: node %s still has the data of its former groups on disk, and `lattice tenant erase` does not delete it there. The node moves that data to left/ under its paths.data_dir and paths.wal_dir, where you can delete it.%n",
                         node);
         say(
                 response,
                 response.getInFirstGroup()
-                        ? "node %s is only in group g1 now: `etcdctl member remove` takes it out of that"
+                        ? "node %s has left all groups except g1. To remove it from g1 too, run `etcdctl member remove`."
                                 .formatted(node)
                         : "node %s is removed, and can be stopped".formatted(node));
     }

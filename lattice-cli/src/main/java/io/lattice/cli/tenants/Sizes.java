@@ -29,6 +29,6 @@ final class Sizes implements CommandLine.ITypeConverter<Long> {
             }
         }
         throw new CommandLine.TypeConversionException(
-                "found \"%s\"; allowed a size such as 1048576, 500MB or 1GiB".formatted(text));
+                "expected a size such as 1048576, 500MB or 1GiB, but got \"%s\"".formatted(text));
     }
 }

@@ -57,37 +57,37 @@ public final class TenantCommands {
 
     @Command(
             name = "catalog",
-            description = "Commands about the catalog of tenants, groups and nodes.",
+            description = "Repair the catalog, which lists the tenants, groups and nodes.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class CatalogParent extends ParentCommand {}
 
     @Command(
             name = "tenant",
-            description = "Commands about tenants.",
+            description = "Manage tenants.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class TenantParent extends ParentCommand {}
 
     @Command(
             name = "cluster",
-            description = "Commands about who may use the cluster.",
+            description = "Control who may use the cluster.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class ClusterParent extends ParentCommand {}
 
     @Command(
             name = "node",
-            description = "Commands about the cluster's nodes.",
+            description = "Add, list and remove nodes.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class NodeParent extends ParentCommand {}
 
     @Command(
             name = "group",
-            description = "Commands about Raft groups.",
+            description = "Manage Raft groups.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class GroupParent extends ParentCommand {}
 
     @Command(
             name = "adopt",
-            description = "Follow a running etcd, verify the copy, and switch to it.",
+            description = "Replicate a running etcd, verify the copy, and switch to it.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class AdoptParent extends ParentCommand {}
 }

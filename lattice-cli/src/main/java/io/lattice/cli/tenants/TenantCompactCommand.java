@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "compact",
         sortOptions = false,
-        description = "Discard a tenant's history. This cannot be taken back.")
+        description = "Discard a tenant's history. This cannot be undone.")
 final class TenantCompactCommand extends MaintenanceCommand {
     @Option(
             names = {"--revision", "--rev"},
@@ -38,12 +38,12 @@ final class TenantCompactCommand extends MaintenanceCommand {
         long oldest = Math.max(1, history.getCompactRevision());
         if (kept < oldest || kept > history.getRevision()) {
             throw misused(
-                    "--revision: found %d; allowed %d to %d"
+                    "invalid value %d for --revision: expected %d (the tenant's oldest revision) to %d (its current one)"
                             .formatted(kept, oldest, history.getRevision()));
         }
         if (kept > oldest) {
             confirmation.requireName(
-                    "This discards the revisions %d to %d of tenant %s. Type its name to go on:"
+                    "This discards the revisions %d to %d of tenant %s. Type its name to continue:"
                             .formatted(oldest, kept - 1, tenant),
                     tenant);
             CompactionRequest request =

@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
         name = "create",
         sortOptions = false,
         description = {
-            "Create a tenant: a whole etcd of its own.",
-            "Settings that are not given follow the nodes' configuration."
+            "Create a tenant, which its clients see as a separate etcd cluster.",
+            "Settings that you omit are taken from the nodes' configuration."
         })
 final class TenantCreateCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
@@ -26,7 +26,7 @@ final class TenantCreateCommand extends AdminCommand {
     @Option(
             names = "--group",
             paramLabel = "GROUP",
-            description = "Its Raft group (default: the one that stores least).")
+            description = "The Raft group that stores it (default: the one with the least data).")
     private String group = "";
 
     @Mixin private TenantOptions options = new TenantOptions();
@@ -34,13 +34,13 @@ final class TenantCreateCommand extends AdminCommand {
     @Option(
             names = "--keep-data",
             description =
-                    "Take over the data that a group has under this name, whoever has owned it. --group chooses among several copies.")
+                    "Reuse the data that a group already stores under this name, even if it belonged to another owner. If several groups have a copy, choose one with --group.")
     private boolean keepData;
 
     @Option(
             names = "--empty",
             description =
-                    "Let a tenant whose data is lost start empty, although the backup has data of it.")
+                    "Start a tenant whose data was lost as empty, even though the backup has data for it.")
     private boolean empty;
 
     TenantCreateCommand(Map<String, String> environment) {
@@ -66,7 +66,7 @@ final class TenantCreateCommand extends AdminCommand {
                         .formatted(
                                 tenant,
                                 created.getExisted()
-                                        ? "exists already, with its data,"
+                                        ? "already exists, with its data,"
                                         : "is created",
                                 created.getDocument().getGroup()));
     }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
         name = "defragment",
         sortOptions = false,
         description =
-                "Release the space of a tenant's compacted history, on each of the endpoints.")
+                "Free the disk space of a tenant's compacted history, on each node in --endpoints.")
 final class TenantDefragmentCommand extends MaintenanceCommand {
 
     TenantDefragmentCommand(Map<String, String> environment) {

@@ -11,11 +11,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /// Implements `lattice tenant disarm`.
-@Command(name = "disarm", sortOptions = false, description = "End a tenant's alarm NOSPACE.")
+@Command(name = "disarm", sortOptions = false, description = "Clear a tenant's NOSPACE alarm.")
 final class TenantDisarmCommand extends MaintenanceCommand {
     @Option(
             names = "--corrupt",
-            description = "End the alarm CORRUPT instead, once the damaged member is replaced.")
+            description = "Clear the CORRUPT alarm instead. Replace the damaged member first.")
     private boolean corrupt;
 
     TenantDisarmCommand(Map<String, String> environment) {
@@ -44,7 +44,7 @@ final class TenantDisarmCommand extends MaintenanceCommand {
                 ended.build(),
                 out ->
                         out.printf(
-                                "lattice: tenant %s %s alarm %s%n",
+                                "lattice: tenant %s %s %s alarm%n",
                                 tenant,
                                 ended.getAlarmsCount() == 0 ? "has no" : "no longer has the",
                                 type));

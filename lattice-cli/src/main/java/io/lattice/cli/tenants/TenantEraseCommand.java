@@ -26,9 +26,9 @@ import picocli.CommandLine.Parameters;
         name = "erase",
         sortOptions = false,
         description = {
-            "Erase a suspended tenant with all its data. This cannot be taken back.",
-            "Raft logs, checkpoints and backups keep its bytes until they are cut or pruned.",
-            "A node that has left its group keeps its own copy until you delete that."
+            "Erase a suspended tenant with all its data. This cannot be undone.",
+            "Raft logs, checkpoints and backups still contain its data until they are truncated or pruned.",
+            "A node that has left the tenant's group keeps its old copy until you delete it by hand."
         })
 final class TenantEraseCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
@@ -38,7 +38,7 @@ final class TenantEraseCommand extends AdminCommand {
             names = "--data-in",
             paramLabel = "GROUP",
             description =
-                    "Erase only the data that this group holds under the name. The tenant keeps its settings.")
+                    "Erase only the data that this group stores under the tenant's name. The tenant keeps its settings.")
     private @Nullable String dataGroup;
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -60,7 +60,7 @@ final class TenantEraseCommand extends AdminCommand {
         TenantCopies found = cluster.admin(admin -> admin.listCopies(named(tenant)));
         if (found.getUnknown()) {
             throw new IOException(
-                    "found the tenant \"%s\"; allowed one that `lattice tenant list` shows"
+                    "there is no tenant \"%s\". Run `lattice tenant list` to see the tenants."
                             .formatted(tenant));
         }
         return found;
@@ -86,7 +86,7 @@ final class TenantEraseCommand extends AdminCommand {
             throws IOException, InterruptedException {
         if (!found.getCheckedGroupsList().contains(group)) {
             throw new IOException(
-                    "--data-in: found %s; allowed a group that responds: %s"
+                    "group %s (--data-in) does not exist or does not respond. These groups respond: %s."
                             .formatted(group, String.join(", ", found.getCheckedGroupsList())));
         }
         TenantCopy copy =
@@ -102,7 +102,7 @@ final class TenantEraseCommand extends AdminCommand {
         }
         String what = describe(found, copy);
         confirmation.requireName(
-                "This erases %s. %s Type the name %s to go on:"
+                "This erases %s. %s Type the name %s to continue:"
                         .formatted(what, describeBackup(cluster, found, List.of(copy)), tenant),
                 tenant);
         EraseCopyRequest request =
@@ -130,15 +130,15 @@ final class TenantEraseCommand extends AdminCommand {
             return "This data is not being backed up.";
         }
         if (!backup.getRestorable()) {
-            return "The backup cannot restore its present data.";
+            return "Its current data cannot be restored from the backup.";
         }
         long saved = backup.getMark().getRevision();
         String subject =
                 backup.getState() == TenantBackup.State.FAILING
-                        ? "The backup fails, and"
+                        ? "The backup is failing, and"
                         : "The backup";
         return saved < backup.getRevision()
-                ? "%s lacks all writes after revision %d of %d."
+                ? "%s lacks all writes after revision %d (the tenant is at revision %d)."
                         .formatted(subject, saved, backup.getRevision())
                 : "%s has saved revision %d.".formatted(subject, saved);
     }
@@ -160,7 +160,7 @@ final class TenantEraseCommand extends AdminCommand {
         // The cluster checks this too, but nobody should be asked about a tenant in use.
         if (found.hasDocument() && (!document.hasActive() || document.getActive())) {
             throw new IOException(
-                    "found the tenant %s in use; allowed a tenant that `lattice tenant suspend` has suspended"
+                    "cannot erase tenant %1$s, because it is not suspended. Run `lattice tenant suspend %1$s` first."
                             .formatted(tenant));
         }
         if (found.hasDocument() || found.getCopiesCount() > 0) {
@@ -169,7 +169,7 @@ final class TenantEraseCommand extends AdminCommand {
                             .map(copy -> describe(found, copy))
                             .collect(Collectors.joining(" and "));
             confirmation.requireName(
-                    "This erases tenant %s with %s. %s Type its name to go on:"
+                    "This erases tenant %s with %s. %s Type its name to continue:"
                             .formatted(
                                     tenant,
                                     data.isEmpty() ? "any data that it has" : data,
@@ -177,7 +177,7 @@ final class TenantEraseCommand extends AdminCommand {
                     tenant);
         } else if (!cluster.backupStatus().getTarget().isEmpty()) {
             confirmation.requireName(
-                    "The cluster has no tenant %s. This marks it as erased in the backup, so that a prune deletes it. Type its name to go on:"
+                    "The cluster has no tenant %s. This marks it as erased in the backup, so that pruning the backup deletes its data. Type its name to continue:"
                             .formatted(tenant),
                     tenant);
         }
@@ -188,7 +188,7 @@ final class TenantEraseCommand extends AdminCommand {
         }
         for (String group : response.getUncheckedGroupsList()) {
             err().printf(
-                            "lattice: warning: group %s does not respond, and may keep a copy if a move to it has failed%n",
+                            "lattice: warning: group %s does not respond, so it was not checked. If an earlier move to that group failed, it may still have a copy of the tenant's data.%n",
                             group);
         }
         AccessWarnings.ofUnconfirmed(cluster, err());

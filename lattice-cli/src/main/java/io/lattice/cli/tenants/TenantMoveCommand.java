@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Move a tenant to another Raft group while it is in use.",
-            "The move goes on if this command is stopped. Run it again to see the progress."
+            "The move continues if you stop this command. Run it again to see the progress."
         })
 final class TenantMoveCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
@@ -39,8 +39,9 @@ final class TenantMoveCommand extends AdminCommand {
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         if (cancel == (target != null)) {
             throw misused(
-                    "--to and --cancel: found %s; allowed one of them"
-                            .formatted(cancel ? "both" : "neither"));
+                    cancel
+                            ? "--to and --cancel cannot be used together"
+                            : "pass --to GROUP to move the tenant, or --cancel to cancel its move");
         }
         TenantStatus status =
                 target == null
@@ -72,12 +73,13 @@ final class TenantMoveCommand extends AdminCommand {
         TenantDocument document = status.getDocument();
         if (!document.getGroup().equals(target)) {
             throw new IOException(
-                    "tenant %s is in group %s: %s"
+                    "tenant %s was not moved to group %s, and is in group %s: %s"
                             .formatted(
                                     tenant,
+                                    target,
                                     document.getGroup(),
                                     document.getMoveFailure().isEmpty()
-                                            ? "somebody else has moved it"
+                                            ? "someone else has moved it"
                                             : document.getMoveFailure()));
         }
         return status;

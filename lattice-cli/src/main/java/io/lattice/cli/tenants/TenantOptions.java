@@ -43,61 +43,61 @@ final class TenantOptions {
             names = "--identity",
             paramLabel = "NAME",
             description =
-                    "A common name or subject alternative name of its clients' certificates. Repeat it for several.")
+                    "The common name or subject alternative name of a client certificate that may use the tenant. Can be repeated.")
     private List<String> identities = new ArrayList<>();
 
     @Option(
             names = "--server-name",
             paramLabel = "HOST",
             description =
-                    "A TLS server name under which its clients reach it. Repeat it for several.")
+                    "A TLS server name (SNI) under which clients reach the tenant. Can be repeated.")
     private List<String> serverNames = new ArrayList<>();
 
     @Option(
             names = "--stored-bytes",
             paramLabel = "SIZE",
             converter = Sizes.class,
-            description = "Its storage quota, such as 1GiB. 0 is no limit.")
+            description = "The storage quota, such as 1GiB. 0 means no limit.")
     private @Nullable Long storedBytes;
 
     @Option(
             names = "--space-recovery",
             paramLabel = "MODE",
-            description = "manual or automatic: who ends the NOSPACE alarm.")
+            description = "How the NOSPACE alarm is cleared: manual, or automatic once enough space is free.")
     private @Nullable SpaceRecovery spaceRecovery;
 
     @Option(
             names = "--requests-per-second",
             paramLabel = "N",
-            description = "Its limit on each node. 0 is no limit.")
+            description = "The request rate limit, on each node. 0 means no limit.")
     private @Nullable Long requestsPerSecond;
 
     @Option(
             names = "--bytes-per-second",
             paramLabel = "SIZE",
             converter = Sizes.class,
-            description = "Its limit on each node. 0 is no limit.")
+            description = "The bandwidth limit, on each node. 0 means no limit.")
     private @Nullable Long bytesPerSecond;
 
     @Option(
             names = "--lease-ttl-min",
             paramLabel = "TIME",
             converter = Times.class,
-            description = "The shortest TTL of its leases, such as 5s.")
+            description = "The minimum TTL of a lease, such as 5s.")
     private @Nullable Duration leaseTtlMin;
 
     @Option(
             names = "--lease-ttl-default",
             paramLabel = "TIME",
             converter = Times.class,
-            description = "The TTL of a lease that asks for none.")
+            description = "The TTL of a lease that is requested without one.")
     private @Nullable Duration leaseTtlDefault;
 
     @Option(
             names = "--lease-ttl-max",
             paramLabel = "TIME",
             converter = Times.class,
-            description = "The longest TTL of its leases.")
+            description = "The maximum TTL of a lease.")
     private @Nullable Duration leaseTtlMax;
 
     @Option(
@@ -111,13 +111,13 @@ final class TenantOptions {
             names = "--keep-history",
             paramLabel = "TIME",
             converter = Times.class,
-            description = "Compact the history that is older than this. 0s compacts nothing.")
+            description = "Compact the history that is older than this. 0s turns this off.")
     private @Nullable Duration keepHistory;
 
     @Option(
             names = "--keep-revisions",
             paramLabel = "N",
-            description = "Compact all but this many revisions. 0 compacts nothing.")
+            description = "Keep this many revisions, and compact older ones. 0 turns this off.")
     private @Nullable Long keepRevisions;
 
     /// Reads a duration.
@@ -127,7 +127,7 @@ final class TenantOptions {
             Duration time = Durations.parse(text);
             if (time == null) {
                 throw new CommandLine.TypeConversionException(
-                        "found \"%s\"; allowed a time such as 30s, 5m or 12h".formatted(text));
+                        "expected a duration such as 30s, 5m or 12h, but got \"%s\"".formatted(text));
             }
             return time;
         }

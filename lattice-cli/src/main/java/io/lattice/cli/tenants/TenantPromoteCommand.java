@@ -13,12 +13,12 @@ import picocli.CommandLine.Parameters;
         name = "promote",
         sortOptions = false,
         description = {
-            "Let a standby serve clients. This cannot be taken back.",
-            "Stop the old cluster first: nothing keeps it from accepting writes."
+            "Promote a standby tenant, so that it serves clients. This cannot be undone.",
+            "Stop the old cluster first, because this command does not prevent it from accepting writes."
         })
 final class TenantPromoteCommand extends AdminCommand {
 
-    @Parameters(paramLabel = "TENANT", description = "The tenant that follows a backup.")
+    @Parameters(paramLabel = "TENANT", description = "The standby tenant, which `lattice backup follow` keeps up to date.")
     private String tenant = "";
 
     @Option(
@@ -26,7 +26,7 @@ final class TenantPromoteCommand extends AdminCommand {
             paramLabel = "N",
             defaultValue = "1000000000",
             description =
-                    "Raise the revision by this much and compact the history, because clients may have seen revisions that the backup lacks (default: ${DEFAULT-VALUE}). 0 keeps both.")
+                    "Raise the revision by this much and compact the history, because clients may have seen revisions that the backup lacks (default: ${DEFAULT-VALUE}). 0 keeps the revision and the history as they are.")
     private long bump;
 
     TenantPromoteCommand(Map<String, String> environment) {
@@ -36,7 +36,7 @@ final class TenantPromoteCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         if (bump < 0) {
-            throw misused("--bump-revision: found " + bump + "; allowed 0 or more");
+            throw misused("invalid value " + bump + " for --bump-revision: expected 0 or more");
         }
         Importer importer = new Importer(cluster, tenant);
         importer.refresh();
@@ -45,17 +45,17 @@ final class TenantPromoteCommand extends AdminCommand {
         String dropped =
                 importer.droppedRevision() == 0
                         ? ""
-                        : ". It lacks the changes of revision %d, of which only a part had arrived"
+                        : ". It lacks the changes of revision %d, because only a part of them had arrived"
                                 .formatted(importer.droppedRevision());
         say(
                 importer.state(),
-                "tenant %s %s, and is at revision %d; %s%s. %s"
+                "tenant %s %s, and is at revision %d; %s%s. %s."
                         .formatted(
                                 tenant,
-                                arriving ? "is promoted" : "was promoted before",
+                                arriving ? "is promoted" : "was already promoted",
                                 importer.revision(),
-                                importer.describeService(),
+                                TenantText.clause(importer.describeService()),
                                 dropped,
-                                importer.age().describe()));
+                                TenantText.clause(importer.age().describe())));
     }
 }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "resume",
         sortOptions = false,
-        description = {"Serve a suspended tenant again."})
+        description = {"Resume a suspended tenant, so that it serves clients again."})
 final class TenantResumeCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
     private String tenant = "";

@@ -3,6 +3,7 @@ package io.lattice.cli.tenants;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
+import io.lattice.server.config.NameDistance;
 import io.lattice.server.placement.AccessChanges;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Change a tenant's settings while it runs.",
-            "--identity and --server-name replace the whole list. An identity that is taken off is revoked."
+            "--identity and --server-name replace the whole list. An identity that you leave out is revoked."
         })
 final class TenantSetCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
@@ -46,14 +47,16 @@ final class TenantSetCommand extends AdminCommand {
             String path = TenantOptions.PATHS.get(option);
             if (path == null) {
                 throw misused(
-                        "--reset: found \"%s\"; allowed %s"
-                                .formatted(
-                                        option, String.join(", ", TenantOptions.PATHS.keySet())));
+                        "invalid value \"%s\" for --reset: expected one of %s"
+                                        .formatted(
+                                                option,
+                                                String.join(", ", TenantOptions.PATHS.keySet()))
+                                + NameDistance.suggestion(option, TenantOptions.PATHS.keySet()));
             }
             request.addReset(path);
         }
         if (reset.isEmpty() && request.getSettings().getSerializedSize() == 0) {
-            throw misused("found no setting to change; allowed one or more");
+            throw misused("there is nothing to change. Pass at least one setting, such as --stored-bytes, or --reset.");
         }
         TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
         if (AccessChanges.changesIdentities(request.build())) {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = "Save a tenant's data as a snapshot in etcd's format.")
 final class TenantSnapshotCommand extends MaintenanceCommand {
-    @Parameters(index = "1", paramLabel = "FILE", description = "The file, which must not exist.")
+    @Parameters(index = "1", paramLabel = "FILE", description = "The file to write. It must not exist yet.")
     private Path file = Path.of("");
 
     TenantSnapshotCommand(Map<String, String> environment) {
@@ -28,8 +28,11 @@ final class TenantSnapshotCommand extends MaintenanceCommand {
         Path folder = file.toAbsolutePath().getParent();
         if (folder == null || !FileTrees.isDirectory(folder) || FileTrees.exists(file)) {
             throw misused(
-                    "FILE: found \"%s\"; allowed a new file in a directory that exists"
-                            .formatted(file));
+                    folder != null && !FileTrees.isDirectory(folder)
+                            ? "cannot save the snapshot as \"%s\": the directory %s does not exist"
+                                    .formatted(file, folder)
+                            : "\"%s\" already exists. Choose a new file name for the snapshot."
+                                    .formatted(file));
         }
         // This call also finds an endpoint that responds.
         StatusResponse status = client.status();

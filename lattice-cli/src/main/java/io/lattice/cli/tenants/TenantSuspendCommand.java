@@ -11,8 +11,8 @@ import picocli.CommandLine.Parameters;
         name = "suspend",
         sortOptions = false,
         description = {
-            "Refuse a tenant's calls and end its streams.",
-            "Its data stays, and its leases go on expiring."
+            "Suspend a tenant: refuse its requests, and close its open streams.",
+            "Its data is kept, and its leases continue to expire."
         })
 final class TenantSuspendCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")

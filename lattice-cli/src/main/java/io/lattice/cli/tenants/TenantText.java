@@ -19,6 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class TenantText {
     private TenantText() {}
 
+    /// Returns a node's message without its final full stop, for use inside a sentence.
+    static String clause(String message) {
+        return message.replaceFirst("\\.$", "");
+    }
+
     static void list(List<TenantStatus> tenants, PrintWriter out, int columns) {
         Table table =
                 new Table("TENANT", "GROUP", "STATE", "REVISION", "STORED", "QUOTA", "LEASES");
@@ -60,7 +65,7 @@ final class TenantText {
             case CANCELLED -> "refuses clients after `lattice adopt cancel`";
             case RESTORING -> "being restored, or a standby";
             case ERASING -> "being erased: run `lattice tenant erase` again";
-            case MISSING -> "not in its group";
+            case MISSING -> "data missing from its group";
             case UNKNOWN, UNRECOGNIZED -> "unknown: its group does not respond";
         };
     }

@@ -25,10 +25,10 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         showEndOfOptionsDelimiterInUsageHelp = true,
         description = {
-            "Check whether bin/etcd can take over a running etcd member.",
-            "Run it on each member, as etcd's user. It changes none of etcd's data."
+            "Check whether a running etcd member can be migrated in place to Lattice's bin/etcd.",
+            "Run it on each member, as the user that runs etcd. It does not change etcd's data."
         },
-        footer = {"", "Exit status: 0 ready or only warnings, 1 a problem, 2 wrong usage."})
+        footer = {"", "Exit status: 0 ready (possibly with warnings), 1 a problem was found, 2 wrong usage."})
 final class CheckTakeoverCommand implements Callable<Integer> {
     private final Map<String, String> environment;
 
@@ -40,7 +40,7 @@ final class CheckTakeoverCommand implements Callable<Integer> {
             names = "--work-dir",
             paramLabel = "DIR",
             description =
-                    "Where the trial conversion goes (default: TMPDIR, or "
+                    "The directory for the temporary files of the trial conversion (default: TMPDIR, or "
                             + Undo.WORK_DIRECTORY
                             + ").")
     private @Nullable Path workDirectory;
@@ -48,7 +48,7 @@ final class CheckTakeoverCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "ETCD_OPTION",
             description =
-                    "The options with which etcd runs, after --. Variables such as ETCD_NAME count too.")
+                    "The options that etcd runs with, after --. Environment variables such as ETCD_NAME are read too.")
     private List<String> options = new ArrayList<>();
 
     CheckTakeoverCommand(Map<String, String> environment) {

@@ -20,7 +20,7 @@ final class ClassCacheCheck {
         boolean isUsed = System.getProperty("java.vm.info", "").contains("sharing");
         if (Boolean.getBoolean(OFFERED) && !isUsed) {
             LOG.warn(
-                    "the class cache is not used, so the node starts and reaches its speed more slowly. Usual causes are a heap of 32 GB or more (it is {} MiB), ZGC, and changed jars. LATTICE_JAVA_OPTS=-Xlog:aot shows the reason",
+                    "the JVM does not use Lattice's class cache, so the node takes longer to start and to reach full speed. The usual causes are a heap of 32 GB or more (this one has {} MiB), ZGC, or modified jar files. To see the reason, start the node with LATTICE_JAVA_OPTS=-Xlog:aot.",
                     Runtime.getRuntime().maxMemory() >> 20);
         }
     }

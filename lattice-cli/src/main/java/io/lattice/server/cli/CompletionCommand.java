@@ -9,7 +9,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "completion",
         description = {
-            "Print the script that completes commands and options in bash and zsh.",
+            "Print the shell completion script for bash and zsh.",
             "Use it with: source <(lattice completion)"
         })
 final class CompletionCommand implements Runnable {

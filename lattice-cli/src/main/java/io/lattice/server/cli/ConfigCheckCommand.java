@@ -20,8 +20,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "check",
         description =
-                "Report everything that is wrong with a configuration file, with the environment as"
-                        + " it is. Starts nothing and touches no data.")
+                "Check a configuration file, together with the current environment variables, and report all problems. It does not start a node or touch any data.")
 final class ConfigCheckCommand implements Callable<Integer> {
     private final Map<String, String> environment;
 
@@ -33,7 +32,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
     @Option(
             names = "--values-only",
             description =
-                    "Check only that each key of the file exists and has a valid value. The files that it names need not exist.")
+                    "Check only that each key is known and has a valid value. Files that the configuration refers to need not exist.")
     private boolean valuesOnly;
 
     ConfigCheckCommand(Map<String, String> environment) {
@@ -74,8 +73,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
                     new ConfigException.Problem(
                             file.toString(),
                             "backup.s3_credentials_path",
-                            "no credentials (%s)".formatted(unusable),
-                            "a section [default] with aws_access_key_id and aws_secret_access_key"));
+                            "the file has no usable credentials (%s). It needs a section [default] with aws_access_key_id and aws_secret_access_key.".formatted(unusable)));
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
@@ -85,7 +83,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
     private static String voters(LatticeConfig config) {
         return config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR
                         || !config.cluster().join().isEmpty()
-                ? "placed by the manifest"
+                ? "voters assigned by the manifest"
                 : config.cluster().peers().size() + " voter(s)";
     }
 }

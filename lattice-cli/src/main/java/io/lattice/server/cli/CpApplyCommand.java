@@ -41,10 +41,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "apply",
         description = {
-            "Put the documents of manifest files into the control plane, after showing what"
-                    + " changes.",
-            "Documents that the files don't have stay, unless --prune is given. All is put in one"
-                    + " transaction, and only if nobody else has changed anything since it was read."
+            "Show how manifest files differ from the control plane, and then apply them.",
+            "Tenants and groups that are not in the files are kept, unless you pass --prune. All changes are made in one transaction, which fails if someone else has changed the manifest in the meantime."
         })
 final class CpApplyCommand implements Callable<Integer> {
     /// The default of etcd's `--max-txn-ops`, which limits compares and operations separately.
@@ -64,10 +62,10 @@ final class CpApplyCommand implements Callable<Integer> {
 
     @Option(
             names = {"--yes", "-y"},
-            description = "Don't ask.")
+            description = "Do not ask for confirmation.")
     private boolean yes;
 
-    @Option(names = "--prune", description = "Delete the documents that the files don't have.")
+    @Option(names = "--prune", description = "Remove the tenants and groups that are not in the files from the manifest.")
     private boolean prune;
 
     CpApplyCommand(Map<String, String> environment) {
@@ -119,11 +117,11 @@ final class CpApplyCommand implements Callable<Integer> {
             return Main.DONE;
         }
         if (dryRun) {
-            out.printf("would make manifest %s%n", documents.digest());
+            out.printf("dry run: applying these changes would result in manifest %s%n", documents.digest());
             return Main.DONE;
         }
         if (!yes && !agreed(out)) {
-            throw new IOException("nothing was changed");
+            throw new IOException("the changes were not confirmed, so nothing was changed");
         }
         pruned.note();
         return commit(client, reading, documents, difference);
@@ -151,16 +149,14 @@ final class CpApplyCommand implements Callable<Integer> {
         rests.addAll(documents.neededBy(difference.put().keySet()));
         if (Math.max(operations, rests.size() + 1) > OPERATIONS_MAX) {
             throw new IOException(
-                    "found %d changes that rest on %d documents; allowed at most %d in one transaction: apply them in parts"
+                    "too many changes for one transaction: %d changes involve %d tenant and group documents, and the limit is %d. Apply the changes in several smaller parts."
                             .formatted(operations, rests.size(), OPERATIONS_MAX - 1));
         }
         OptionalLong revision =
                 client.commit(reading, rests, difference.put(), difference.deleted());
         if (revision.isEmpty()) {
             throw new IOException(
-                    "somebody else has changed the manifest since it was read, at revision "
-                            + reading.revision()
-                            + ": nothing was changed; look at it again");
+                    "someone else changed the manifest after this command read it at revision " + reading.revision() + ", so nothing was applied. Run the command again, and review the new differences.");
         }
         spec.commandLine()
                 .getOut()

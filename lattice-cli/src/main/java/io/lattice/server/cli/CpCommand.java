@@ -9,9 +9,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cp",
         description = {
-            "Commands about the manifests in the control plane.",
-            "A manifest file is JSON: {\"groups\": {NAME: …}, \"tenants\": {NAME: …}}, as cp show"
-                    + " prints it; docs/control-plane.md describes the fields."
+            "Manage the manifest of tenants and groups in an external control plane.",
+            "A manifest file is JSON: {\"groups\": {NAME: …}, \"tenants\": {NAME: …}}, as `lattice cp show` prints it. The fields are described in docs/control-plane.md."
         },
         synopsisSubcommandLabel = "COMMAND")
 final class CpCommand extends ParentCommand {}

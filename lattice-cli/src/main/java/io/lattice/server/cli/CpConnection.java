@@ -38,7 +38,7 @@ final class CpConnection {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "A node's configuration file: its control_plane section is used.")
+            description = "Connect with the control_plane section of this node configuration file.")
     private @Nullable Path config;
 
     @Option(
@@ -51,13 +51,13 @@ final class CpConnection {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "The CA of the servers' certificates.")
+            description = "The CA file for verifying the servers' certificates.")
     private @Nullable Path ca;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "The client's certificate.")
+    @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate.")
     private @Nullable Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The certificate's key.")
+    @Option(names = "--key", paramLabel = "FILE", description = "The private key of the client certificate.")
     private @Nullable Path key;
 
     @Option(
@@ -80,7 +80,7 @@ final class CpConnection {
         Logging.errorsOnly();
         Path file = config;
         if ((file == null) == endpoints.isEmpty()) {
-            throw misused("--config FILE, or --endpoints URL,…: one of them is needed");
+            throw misused(file == null ? "the control plane is not specified. Pass either --config FILE or --endpoints URL." : "--config and --endpoints cannot be used together");
         }
         if (file == null) {
             ClusterAddress address =
@@ -88,12 +88,12 @@ final class CpConnection {
             return client(address.endpoints(), tlsFiles(), prefix);
         }
         if (ca != null || certificate != null || key != null) {
-            throw misused("--cacert, --cert and --key go with --endpoints only");
+            throw misused("--cacert, --cert and --key can be used only with --endpoints, not with --config");
         }
         LatticeConfig.ControlPlane controlPlane =
                 ConfigLoader.load(file, environment, Map.of()).controlPlane();
         if (controlPlane.endpoints().isEmpty()) {
-            throw misused(file + ": found no control_plane.endpoints; allowed one or more");
+            throw misused(file + " does not set control_plane.endpoints. Set that key, or pass --endpoints instead of --config.");
         }
         return client(controlPlane.endpoints(), controlPlane.tls(), prefix);
     }
@@ -110,7 +110,7 @@ final class CpConnection {
             return null;
         }
         if (chain == null || chainKey == null || trusted == null) {
-            throw misused("--cacert, --cert and --key: all of them or none");
+            throw misused("--cacert, --cert and --key must be used together. Pass all three, or none.");
         }
         return new TlsFiles(chain, chainKey, trusted);
     }
@@ -136,7 +136,7 @@ final class CpConnection {
             Duration time = ClientValues.duration(text);
             if (time == null || !time.isPositive() || time.toDays() > 0) {
                 throw misused(
-                        "--command-timeout: found \"%s\"; allowed a time such as 500ms, 5s or 1m, below 24h"
+                        "invalid value \"%s\" for --command-timeout or --dial-timeout: expected a duration above 0 and below 24h, such as 500ms, 5s or 1m"
                                 .formatted(text));
             }
             sum = sum.plus(time);

@@ -27,9 +27,9 @@ final class CpFiles {
             } catch (NoSuchFileException e) {
                 throw new IOException(file + ": no such file", e);
             } catch (CharacterCodingException e) {
-                throw new IOException(file + ": not in UTF-8", e);
+                throw new IOException(file + ": the file is not valid UTF-8", e);
             } catch (IOException e) {
-                throw new IOException(file + ": can't be read: " + e.getMessage(), e);
+                throw new IOException(file + ": cannot read the file: " + e.getMessage(), e);
             }
         }
         return manifest;
@@ -38,7 +38,7 @@ final class CpFiles {
     /// Prints problems, and returns the exit code.
     static int report(List<Problem> problems, PrintWriter err) {
         problems.forEach(err::println);
-        err.printf("lattice: %d problem(s)%n", problems.size());
+        err.printf("lattice: the manifest has %d problem(s)%n", problems.size());
         return Main.MISUSED;
     }
 }

@@ -21,8 +21,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "show",
         description =
-                "Print the control plane's manifest as a file for cp apply. If it isn't good, print"
-                        + " what is wrong with it, and its documents as they are (exit status 1).")
+                "Print the control plane's manifest in the format that `lattice cp apply` reads. If the manifest is invalid, print its raw documents and their problems, and exit with status 1.")
 final class CpShowCommand implements Callable<Integer> {
     private final Map<String, String> environment;
 

@@ -17,8 +17,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "validate",
         description =
-                "Report everything that is wrong with a manifest, which may be in several files."
-                        + " Asks no control plane; cp apply --dry-run does.")
+                "Check a manifest, which may be split across several files, and report all problems. It works offline. To check against the control plane, use `lattice cp apply --dry-run`.")
 final class CpValidateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 

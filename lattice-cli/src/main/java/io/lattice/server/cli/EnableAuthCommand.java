@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
         name = "enable-auth",
         sortOptions = false,
         description = {
-            "Turn on authentication, and give the user root the password in ETCDCTL_PASSWORD.",
-            "An existing user root is replaced. If authentication is on already, it changes nothing."
+            "Enable authentication, and create the user root with the password in ETCDCTL_PASSWORD.",
+            "An existing user root is replaced. If authentication is already enabled, nothing is changed."
         })
 final class EnableAuthCommand implements Callable<Integer> {
     private static final String ROOT = "root";
@@ -57,7 +57,7 @@ final class EnableAuthCommand implements Callable<Integer> {
         if (password == null || password.isEmpty()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "ETCDCTL_PASSWORD: found nothing; allowed the password for the user root");
+                    "the environment variable ETCDCTL_PASSWORD is empty or not set. Set it to the password that the user root should get.");
         }
 
         ClusterAddress address = connection.address(anonymous, null);

@@ -40,7 +40,7 @@ final class EtcdCommand {
             throws IOException, InterruptedException {
         if (!arguments.isEmpty() && PROXIES.contains(arguments.getFirst())) {
             err.printf(
-                    "etcd: found %s; allowed options only. Lattice has no proxy of its own, but etcd's works in front of it: run a real etcd, put one at libexec/etcd in the release, or use the image of `docker build --target etcd`, which has one%n",
+                    "etcd: Lattice does not implement the command \"%s\", but etcd's own proxy works in front of Lattice. Run the command with a real etcd binary, install one as libexec/etcd in Lattice's directory, or use the image from `docker build --target etcd`, which includes one.%n",
                     arguments.getFirst());
             return Main.FAILED;
         }

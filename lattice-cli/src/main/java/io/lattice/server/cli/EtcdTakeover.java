@@ -29,7 +29,7 @@ final class EtcdTakeover {
         Path folder = start.folder();
         try (DirectorySwap swap = new DirectorySwap(folder)) {
             LOG.info(
-                    "taking over the data of etcd member {} of cluster {} in {}",
+                    "starting the in-place migration of etcd member {} of cluster {} in {}",
                     Long.toHexString(etcd.memberId()),
                     Long.toHexString(etcd.clusterId()),
                     folder);
@@ -46,16 +46,16 @@ final class EtcdTakeover {
                 member.createWithOthers();
             }
             if (etcd.hasChanged()) {
-                throw new IOException("etcd has run on it during the conversion. Start again");
+                throw new IOException("etcd ran on this directory during the conversion. Make sure that etcd is stopped, and start Lattice again.");
             }
             Path original = swap.finish();
             LOG.info(
-                    "took over etcd's data in {} ms. etcd's files are unchanged in {}: delete it once you no longer want to go back",
+                    "took over etcd's data in {} ms. etcd's original files are kept unchanged in {}. Delete that directory once you are sure that you will not go back to etcd.",
                     Duration.ofNanos(System.nanoTime() - startNanos).toMillis(),
                     original);
         } catch (IOException e) {
             throw new IOException(
-                    "etcd's data in %s cannot be taken over: %s".formatted(folder, e.getMessage()),
+                    "the in-place migration of etcd's data in %s failed: %s".formatted(folder, e.getMessage()),
                     e);
         }
     }

@@ -30,7 +30,7 @@ final class HelpPages {
     static final List<Group> GROUPS =
             List.of(
                     new Group("Run a node", "start init config resize enable-auth"),
-                    new Group("Look into a cluster", "status top du history console"),
+                    new Group("Inspect a cluster", "status top du history console"),
                     new Group(
                             "Manage tenants, nodes and groups",
                             "tenant cluster node group balance catalog cp"),

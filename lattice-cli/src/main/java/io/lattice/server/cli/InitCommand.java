@@ -26,10 +26,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "init",
         description = {
-            "Make the certificates and configuration files of a cluster on this machine.",
-            "DIR/tls gets the CA (ca.crt), a client's certificate (client.crt, client.key) and the"
-                    + " nodes'; DIR/n1/lattice.toml and so on are the nodes' configurations;"
-                    + " DIR/etcdctl.env tells etcdctl how to reach them."
+            "Generate the certificates and configuration files for a development cluster on this machine.",
+            "DIR/tls holds the CA (ca.crt), a client certificate (client.crt, client.key) and the nodes' certificates. Each node gets a configuration file, such as DIR/n1/lattice.toml. DIR/etcdctl.env sets the environment variables for etcdctl."
         })
 final class InitCommand implements Callable<Integer> {
     private static final String TLS = "tls";
@@ -37,19 +35,19 @@ final class InitCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--dev", description = "For development: all nodes on the loopback interface.")
+    @Option(names = "--dev", description = "Create a development cluster, with all nodes on the loopback interface (required).")
     private boolean dev;
 
     @Parameters(
             paramLabel = "DIR",
-            description = "Is created if it does not exist; else it must be empty.")
+            description = "The directory for the files. It must be empty, or not exist yet.")
     private Path directory = Path.of("");
 
     @Option(
             names = "--nodes",
             paramLabel = "1|3",
             defaultValue = "3",
-            description = "How many nodes (default: ${DEFAULT-VALUE}).")
+            description = "The number of nodes (default: ${DEFAULT-VALUE}).")
     private int nodes;
 
     @Option(
@@ -57,27 +55,26 @@ final class InitCommand implements Callable<Integer> {
             paramLabel = "P",
             defaultValue = "" + DevConfig.DEFAULT_BASE_PORT,
             description =
-                    "Node i, from 0, has its client port at P + 10 i, its Raft port next, its"
-                            + " metrics port after that (default: ${DEFAULT-VALUE}).")
+                    "The first node uses P as its client port, P+1 for Raft and P+2 for metrics. The ports of each further node are 10 higher (default: ${DEFAULT-VALUE}).")
     private int basePort;
 
-    @Option(names = "--insecure", description = "Plain text instead of mTLS.")
+    @Option(names = "--insecure", description = "Serve clients without TLS, instead of with mutual TLS.")
     private boolean insecure;
 
     @Override
     public Integer call() throws IOException {
         if (!dev) {
             throw new ParameterException(
-                    spec.commandLine(), "only clusters for development can be made: add --dev");
+                    spec.commandLine(), "this command can only create development clusters. Add --dev.");
         }
         if (nodes != 1 && nodes != 3) {
             throw new ParameterException(
-                    spec.commandLine(), "--nodes: found " + nodes + "; allowed 1 or 3");
+                    spec.commandLine(), "invalid value " + nodes + " for --nodes: expected 1 or 3");
         }
         DevConfig.checkBasePort(spec, basePort, nodes);
         Path target = directory.toAbsolutePath().normalize();
         if (FileTrees.exists(target) && !isEmptyDirectory(target)) {
-            throw new IOException(target + " exists and is not an empty directory");
+            throw new IOException(target + " exists and is not an empty directory. Choose a new or empty directory.");
         }
         Files.createDirectories(target);
         if (!insecure) {
@@ -134,13 +131,13 @@ final class InitCommand implements Callable<Integer> {
 
     private void describe(Path target) {
         PrintWriter out = spec.commandLine().getOut();
-        out.printf("lattice: %d node(s) in %s; start each with%n", nodes, target);
+        out.printf("lattice: created the files for %d node(s) in %s. Start each node with:%n", nodes, target);
         for (String node : DevConfig.nodeIds(nodes)) {
             out.printf(
                     "  lattice start --config %s%n",
                     shellQuote(target.resolve(node, "lattice.toml")));
         }
-        out.printf("and use them with%n  . %s%n", shellQuote(target.resolve("etcdctl.env")));
+        out.printf("Then try the cluster with:%n  . %s%n", shellQuote(target.resolve("etcdctl.env")));
         out.println("  etcdctl put hello world");
     }
 

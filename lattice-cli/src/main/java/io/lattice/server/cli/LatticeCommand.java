@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         footer = {
             "",
             "Exit status: 0 done, 1 failed, 2 wrong usage or configuration.",
-            "Under the name etcd the program takes etcd's options: see etcd --help."
+            "When it is run as bin/etcd, the program accepts etcd's options. See `etcd --help`."
         })
 final class LatticeCommand extends ParentCommand {
     /// These run until they are stopped or print a text of their own kind, so they have no result for JSON.
@@ -150,7 +150,7 @@ final class LatticeCommand extends ParentCommand {
     /// variable, which would otherwise mean the working directory.
     private static Path path(String text) {
         if (text.isBlank()) {
-            throw new TypeConversionException("found nothing; allowed a path");
+            throw new TypeConversionException("the path is empty");
         }
         return Path.of(text);
     }
@@ -158,7 +158,7 @@ final class LatticeCommand extends ParentCommand {
     /// Implements `lattice config`, the parent of the commands for configuration files.
     @Command(
             name = "config",
-            description = "Commands about configuration files.",
+            description = "Check configuration files.",
             synopsisSubcommandLabel = "COMMAND")
     static final class ConfigCommand extends ParentCommand {}
 }

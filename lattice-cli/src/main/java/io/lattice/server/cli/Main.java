@@ -52,7 +52,7 @@ public final class Main {
         int status = runIn(HostProcess.REAL, out, err, System.getenv(), arguments);
         if (hasLostOutput(arguments)) {
             System.err.println(
-                    "lattice: the output could not be written; check the free space where it goes");
+                    "lattice: could not write to standard output, so the output is incomplete. If you redirected it to a file, check the free space on that disk.");
             status = Math.max(status, FAILED);
         }
         System.exit(status);

@@ -24,11 +24,9 @@ import picocli.CommandLine.Spec;
         name = "migrate",
         sortOptions = false,
         description = {
-            "Copy the keys and leases of an etcd or Lattice that is in use into another cluster, and keep up with it.",
-            "To switch: stop what writes to the old cluster, wait until this command says that it is in step, end it, and give"
-                    + " the clients the new endpoints. With --once it ends by itself. Leases keep their ids, and last for their"
-                    + " TTL then.",
-            "It may be ended and run again at any time, but not once others write to the new cluster."
+            "Copy the keys and leases of a running etcd or Lattice cluster to another cluster, and keep them in sync.",
+            "To switch over: stop all writes to the old cluster, wait until this command prints \"in sync\", stop it, and point the clients at the new endpoints. With --once it exits by itself. Leases keep their IDs. After the command stops, they expire after their TTL unless clients renew them.",
+            "You can stop it and run it again at any time, until other clients start writing to the new cluster."
         })
 final class MigrateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -75,21 +73,21 @@ final class MigrateCommand implements Callable<Integer> {
 
     @Option(
             names = "--once",
-            description = "End when all is copied that was there when the keys had been compared.")
+            description = "Exit after copying all keys and the changes that were made during that copy.")
     private boolean once;
 
     @Option(
             names = "--overwrite",
             description =
-                    "Make the new cluster equal to the old one whatever it holds. What others have written there is lost.")
+                    "Make the new cluster identical to the old one even if it already has data. Keys that other clients wrote there are lost.")
     private boolean overwrite;
 
     @Mixin private TransportOptions transport = new TransportOptions();
 
-    private static final String CA = "The CA of the servers' certificates (default: the system's).";
-    private static final String CERTIFICATE = "The client's certificate.";
-    private static final String KEY = "The certificate's key.";
-    private static final String USER = "If the cluster has users: one that may do everything.";
+    private static final String CA = "The CA file for verifying the servers' certificates (default: the system's CAs).";
+    private static final String CERTIFICATE = "The client certificate.";
+    private static final String KEY = "The private key of the client certificate.";
+    private static final String USER = "A user with full access, if authentication is enabled.";
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -105,7 +105,7 @@ final class NodeRunner {
                 if (dismissed) {
                     return Main.DONE;
                 }
-                LOG.error("node {} has stopped by itself", config.cluster().nodeId());
+                LOG.error("node {} stopped unexpectedly. The earlier log lines give the reason.", config.cluster().nodeId());
             }
         } catch (InterruptedException e) {
             throw e;
@@ -150,21 +150,26 @@ final class NodeRunner {
     private static String explain(Exception failure, LatticeConfig config, Program program) {
         LatticeConfig.Paths paths = config.paths();
         String description = describe(failure);
-        return description
-                + FileFailures.advice(description, paths.dataDir(), paths.walDir())
-                + JoinSettings.warning(config, program.isEtcd());
+        String advice =
+                FileFailures.advice(description, paths.dataDir(), paths.walDir())
+                        + JoinSettings.warning(config, program.isEtcd());
+        return advice.isEmpty() ? description : withoutFullStop(description) + advice;
+    }
+
+    private static String withoutFullStop(String text) {
+        return text.replaceFirst("\\.$", "");
     }
 
     /// Returns the messages of a failure and its causes, without repetitions.
     private static String describe(Throwable failure) {
-        StringBuilder text = new StringBuilder(describeAlone(failure));
+        String text = describeAlone(failure);
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
             String message = cause.getMessage();
-            if (message == null || text.indexOf(message) < 0) {
-                text.append("; caused by ").append(describeAlone(cause));
+            if (message == null || !text.contains(withoutFullStop(message))) {
+                text = withoutFullStop(text) + "; caused by " + describeAlone(cause);
             }
         }
-        return text.toString();
+        return text;
     }
 
     /// Describes one exception. Includes its class name unless it is a plain `IOException`, because
@@ -186,15 +191,15 @@ final class NodeRunner {
                         .start(running::stop);
         try {
             if (!stopper.join(timeout)) {
-                LOG.error("not stopped after {} ms, ending the process", timeout.toMillis());
+                LOG.error("the node did not shut down within {} ms (admin.shutdown_timeout_ms), ending the process", timeout.toMillis());
                 return false;
             }
         } catch (InterruptedException e) {
-            LOG.error("interrupted while stopping", e);
+            LOG.error("interrupted while waiting for the node to shut down", e);
             return false;
         }
         if (failure.get() != null) {
-            LOG.error("failed to stop cleanly", failure.get());
+            LOG.error("the node failed to shut down cleanly", failure.get());
             return false;
         }
         return true;

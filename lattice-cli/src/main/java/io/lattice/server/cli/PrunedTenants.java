@@ -45,9 +45,8 @@ record PrunedTenants(
                             new Problem(
                                     ManifestDocuments.TENANTS + name,
                                     "identities.certificates",
-                                    certificates + " for the data of a pruned tenant",
-                                    "its former %1$s. For a new owner, run `lattice tenant create %2$s`, which checks for that data"
-                                            .formatted(former, name)));
+                                    "the certificates %1$s would get access to the data of an earlier tenant %3$s, which was pruned and had the certificates %2$s. If this is the same tenant, list one of its former certificates. For a new owner, run `lattice tenant create %3$s`, which checks for leftover data."
+                                            .formatted(certificates, former, name)));
                 }
             });
         } catch (ControlPlaneException e) {
@@ -65,7 +64,7 @@ record PrunedTenants(
         try {
             if (!notes.isEmpty()
                     && client.commit(client.read(), List.of(), notes, List.of()).isEmpty()) {
-                warn("somebody else is pruning too");
+                warn("someone else is pruning tenants at the same time");
             }
         } catch (ControlPlaneException e) {
             warn(e.getMessage());
@@ -86,7 +85,7 @@ record PrunedTenants(
 
     private void warn(@Nullable String reason) {
         err.printf(
-                "lattice: warning: the keys under %s cannot be used, so a pruned tenant's name gives its data to whoever gets it next: %s%n",
+                "lattice: warning: cannot read or update the record of pruned tenants under %s, so a new tenant that reuses a pruned tenant's name would get its data: %s%n",
                 PREFIX, reason);
     }
 }

@@ -31,8 +31,8 @@ import picocli.CommandLine.TypeConversionException;
         name = "resize",
         sortOptions = false,
         description = {
-            "Add the members that a cluster lacks, or remove those that it should no longer have.",
-            "It changes one member at a time, and may be ended and run again at any time. Start new nodes before or"
+            "Add or remove members until the cluster has the given ones.",
+            "It changes one member at a time, and you can stop it and run it again at any time. Start new nodes before or"
                     + " while it runs. Stop removed nodes only after it has succeeded."
         })
 final class ResizeCommand implements Callable<Integer> {
@@ -66,33 +66,31 @@ final class ResizeCommand implements Callable<Integer> {
             paramLabel = "N",
             converter = FormerSize.class,
             description =
-                    "Remove all other members, and add none. N is the size of the cluster so far. If it is no more than"
-                            + " the number of peer URLs, nothing is removed, and the cluster need not run.")
+                    "Remove the members that are not in --peer-urls, and add none. N is the current number of members. If N is not greater than the number of peer URLs, nothing is removed, and the cluster does not have to be running.")
     private @Nullable Integer formerSize;
 
     @Option(
             names = "--before-restart",
             description =
-                    "With --shrink-from: also wait while a rolling restart, from the last member to the first, would"
-                            + " cost the cluster its majority.")
+                    "With --shrink-from: also wait until a rolling restart, from the last member to the first, would not make the cluster lose quorum.")
     private boolean beforeRestart;
 
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            description = "When to give up (default: 240).")
+            description = "Give up after this many seconds (default: 240).")
     private int timeoutSeconds = 240;
 
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "The CA of the servers' certificates (default: the system's).")
+            description = "The CA file for verifying the servers' certificates (default: the system's CAs).")
     private @Nullable Path ca;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "An administrator's certificate.")
+    @Option(names = "--cert", paramLabel = "FILE", description = "An administrator's client certificate.")
     private @Nullable Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The certificate's key.")
+    @Option(names = "--key", paramLabel = "FILE", description = "The private key of the client certificate.")
     private @Nullable Path key;
 
     @Option(
@@ -105,7 +103,7 @@ final class ResizeCommand implements Callable<Integer> {
     @Option(
             names = "--password",
             paramLabel = "PASSWORD",
-            description = "The password, if --user has none (default: ETCDCTL_PASSWORD).")
+            description = "The password, if --user does not include one (default: ETCDCTL_PASSWORD).")
     private @Nullable String password;
 
     @Mixin private TransportOptions transport = new TransportOptions();
@@ -118,7 +116,7 @@ final class ResizeCommand implements Callable<Integer> {
             Integer size = Ints.tryParse(text.equals("$(REPLICAS)") ? "0" : text);
             if (size == null) {
                 throw new TypeConversionException(
-                        "found \"%s\"; allowed a number of members".formatted(text));
+                        "expected a number of members, but got \"%s\"".formatted(text));
             }
             return size;
         }
@@ -135,11 +133,11 @@ final class ResizeCommand implements Callable<Integer> {
         if (former != null && former == 0) {
             if (environment.containsKey(NAMESAKE)) {
                 throw new IOException(
-                        "found a Lattice with the release's bare name, as an earlier chart has named it; set the value `name` to that name to keep it, or to another one for a second cluster");
+                        "a Lattice cluster already exists under the Helm release's bare name, as an earlier chart named it, but this chart would create an empty cluster under another name. To keep the existing cluster, set the chart value `name` to the release's name. To create a second cluster, set it to a different name.");
             }
             // Before the first installation, the certificates and the password may not exist
             // either.
-            out.println("no member runs yet");
+            out.println("no member is running yet, so there is nothing to resize");
             return Main.DONE;
         }
         Logging.errorsOnly();
@@ -157,7 +155,7 @@ final class ResizeCommand implements Callable<Integer> {
             } else if (former > wanted.size()) {
                 resize.shrink();
             } else {
-                out.println("the cluster does not shrink");
+                out.println("the cluster is not shrinking, so no member is removed");
             }
             if (former != null && beforeRestart) {
                 resize.awaitSafeRestart(Math.min(former, wanted.size()));
@@ -170,11 +168,11 @@ final class ResizeCommand implements Callable<Integer> {
     private void check(List<URI> wanted, List<URI> clientUrls) {
         if (clientUrls.size() != wanted.size()) {
             throw misused(
-                    "--endpoints: found %d; allowed %d, one for each peer URL"
+                    "--endpoints has %d URL(s), but --peer-urls has %d. Pass one client URL for each peer URL."
                             .formatted(clientUrls.size(), wanted.size()));
         }
         if (formerSize != null && formerSize < 0) {
-            throw misused("--shrink-from: found %d; allowed 0 or more".formatted(formerSize));
+            throw misused("invalid value %d for --shrink-from: expected 0 or more".formatted(formerSize));
         }
         if (password != null && user() == null) {
             throw misused("--password needs --user");
@@ -184,7 +182,7 @@ final class ResizeCommand implements Callable<Integer> {
         }
         if (timeoutSeconds < 1 || timeoutSeconds > TIMEOUT_SECONDS_MAX) {
             throw misused(
-                    "--timeout: found %d; allowed 1 to %d"
+                    "invalid value %d for --timeout: expected 1 to %d seconds"
                             .formatted(timeoutSeconds, TIMEOUT_SECONDS_MAX));
         }
     }

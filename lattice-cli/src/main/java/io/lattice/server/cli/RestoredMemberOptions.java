@@ -20,37 +20,37 @@ import picocli.CommandLine.ParameterException;
 /// those members, regardless of its own options. `lattice start` takes the members from its
 /// configuration instead.
 final class RestoredMemberOptions {
-    private static final String IN_CONFIGURATION = " (for bin/etcd; lattice start has ";
+    private static final String IN_CONFIGURATION = " (for bin/etcd only; `lattice start` uses ";
 
     @Option(
             names = "--name",
             paramLabel = "NAME",
-            description = "The node's name" + IN_CONFIGURATION + "cluster.node_id).")
+            description = "This member's name" + IN_CONFIGURATION + "cluster.node_id).")
     private @Nullable String name;
 
     @Option(
             names = "--initial-cluster",
             paramLabel = "NAME=URL,…",
-            description = "The members" + IN_CONFIGURATION + "cluster.peers).")
+            description = "The members of the restored cluster" + IN_CONFIGURATION + "cluster.peers).")
     private @Nullable String cluster;
 
     @Option(
             names = "--initial-cluster-token",
             paramLabel = "TOKEN",
             description =
-                    "What tells the cluster from others" + IN_CONFIGURATION + "cluster.name).")
+                    "The token that distinguishes this cluster from others" + IN_CONFIGURATION + "cluster.name).")
     private @Nullable String token;
 
     @Option(
             names = "--initial-advertise-peer-urls",
             paramLabel = "URL,…",
-            description = "Where the node is" + IN_CONFIGURATION + "cluster.peers).")
+            description = "This member's peer URLs" + IN_CONFIGURATION + "cluster.peers).")
     private @Nullable String urls;
 
     @Option(
             names = "--initial-memory-map-size",
             paramLabel = "BYTES",
-            description = "Of no use here: nothing is mapped to memory.")
+            description = "Ignored. It is accepted for compatibility with etcdutl.")
     private long memoryMapBytes;
 
     /// Returns etcdutl's default data directory for the member, `NAME.etcd`.
@@ -74,12 +74,12 @@ final class RestoredMemberOptions {
     void check(CommandSpec spec) {
         if (token != null && token.isBlank()) {
             throw new ParameterException(
-                    spec.commandLine(), "--initial-cluster-token: found nothing; allowed a name");
+                    spec.commandLine(), "--initial-cluster-token must not be empty");
         }
         if (memoryMapBytes < 0) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--initial-memory-map-size: found %d; allowed 0 or more"
+                    "invalid value %d for --initial-memory-map-size: expected 0 or more"
                             .formatted(memoryMapBytes));
         }
         if (cluster == null) {
@@ -96,14 +96,14 @@ final class RestoredMemberOptions {
         if (known == null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--name: found %s; allowed one of --initial-cluster: %s"
+                    "the member name \"%s\" is not in --initial-cluster. Set --name to one of %s."
                             .formatted(self, members.keySet()));
         }
         List<String> advertised = urls == null ? known : sorted(urls);
         if (!known.equals(advertised)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--initial-advertise-peer-urls: found %s; allowed what --initial-cluster has for %s: %s"
+                    "--initial-advertise-peer-urls is %s, but --initial-cluster gives member %s the URLs %s. Use the same URLs in both options."
                             .formatted(advertised, self, known));
         }
     }
@@ -119,7 +119,7 @@ final class RestoredMemberOptions {
             if (end <= 0 || !entry.substring(end + 1).contains("://")) {
                 throw new ParameterException(
                         spec.commandLine(),
-                        "--initial-cluster: found '%s'; allowed NAME=URL".formatted(entry));
+                        "invalid entry \"%s\" in --initial-cluster: expected NAME=URL, such as m1=http://host1:2380".formatted(entry));
             }
             members.merge(
                     entry.substring(0, end),

@@ -7,9 +7,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "snapshot",
         description = {
-            "Commands about snapshots that etcdctl snapshot save made, of Lattice or of etcd 3.4 to"
-                    + " 3.7.",
-            "They take the flags of etcdutl."
+            "Check or restore a file from `etcdctl snapshot save`, taken from Lattice or from etcd 3.4 to 3.7.",
+            "These commands accept the same options as etcdutl."
         },
         synopsisSubcommandLabel = "COMMAND")
 final class SnapshotCommand extends ParentCommand {}

@@ -29,23 +29,20 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "restore",
         description = {
-            "Make the data directory of a node of a new cluster out of a snapshot.",
-            "Run it for each node, with the same snapshot and the same options, and start them all."
-                    + " Nodes with other data, or none, don't form a cluster with them."
+            "Restore a snapshot into the data directory of one node of a new cluster.",
+            "Run it for each node, with the same snapshot and the same options, and then start all nodes. A node with different data, or with none, cannot form a cluster with them."
         })
 final class SnapshotRestoreCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "FILE", description = "The snapshot.")
+    @Parameters(paramLabel = "FILE", description = "The snapshot file.")
     private Path path = Path.of("");
 
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
             description =
-                    "The node's paths.data_dir, or what lattice start --dev gets as --data-dir. Is"
-                            + " created if it does not exist; else it must be empty. Without it,"
-                            + " NAME.etcd.")
+                    "The node's paths.data_dir, or the --data-dir of `lattice start --dev`. It must be empty, or not exist yet (default: NAME.etcd).")
     private @Nullable Path directory;
 
     @Option(
@@ -59,29 +56,27 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--skip-hash-check",
             description =
-                    "Take a file that doesn't end with its SHA-256: a database copied from etcd's"
-                            + " data directory. In its place, member/snap/db, it is refused if it lacks writes that are in member/wal.")
+                    "Accept a file without a SHA-256 checksum at its end, such as a database copied from etcd's data directory. If the file is still at member/snap/db, it is refused when member/wal has writes that it lacks.")
     private boolean skipHashCheck;
 
     @Option(
             names = "--bump-revision",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Raise the newest revision by so much.")
+            description = "Increase the latest revision by this amount. Requires --mark-compacted.")
     private long bump;
 
     @Option(
             names = "--mark-compacted",
             description =
-                    "Let the newest revision be the compacted one, so that watches from before end"
-                            + " (goes with --bump-revision only, which needs it).")
+                    "Mark the latest revision as compacted, so that watches from earlier revisions are cancelled. Requires --bump-revision.")
     private boolean markCompacted;
 
     @Option(
             names = "--tenant",
             paramLabel = "NAME",
             defaultValue = StandaloneManifest.FIRST_TENANT,
-            description = "Whose keys they will be (default: ${DEFAULT-VALUE}).")
+            description = "The tenant that gets the restored keys (default: ${DEFAULT-VALUE}).")
     private String tenant = StandaloneManifest.FIRST_TENANT;
 
     @Mixin private RestoredMemberOptions member = new RestoredMemberOptions();
@@ -91,8 +86,12 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         if (bump < 0 || markCompacted != bump > 0) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
-                            .formatted(bump, markCompacted));
+                    bump < 0
+                            ? "invalid value %d for --bump-revision: expected 0 or more"
+                                    .formatted(bump)
+                            : markCompacted
+                                    ? "--mark-compacted needs --bump-revision with a number above 0"
+                                    : "--bump-revision needs --mark-compacted");
         }
         member.check(spec);
         Path dataDirectory = directory == null ? member.dataDirectory() : directory;
@@ -139,7 +138,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 spec.commandLine()
                         .getOut()
                         .println(
-                                "lattice: the certificates that the original cluster kept from this data stay refused");
+                                "lattice: client certificates that had no access to this data in the original cluster are refused in the restored cluster too");
             }
             if (mayLackWrites) {
                 warnOfUncheckedLog();
@@ -162,7 +161,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         spec.commandLine()
                 .getErr()
                 .printf(
-                        "lattice: warning: found no write-ahead log beside %s. Unless its etcd was stopped cleanly, the newest acknowledged writes are missing. Keep etcd's directories until you have checked that.%n",
+                        "lattice: warning: there is no write-ahead log next to %s, so the restore could not check that the file is complete. Unless etcd was stopped cleanly, the latest acknowledged writes are missing. Keep etcd's directories until you have checked the restored data.%n",
                         path);
     }
 }

@@ -17,15 +17,15 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "status",
         description = {
-            "Read a snapshot, checking all that is in it.",
-            "Prints hash, revision, number of keys, size, version."
+            "Check the whole content of a snapshot file.",
+            "It prints the hash, the revision, the number of keys, the size and the version."
         })
 final class SnapshotStatusCommand implements Callable<Integer> {
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB"};
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "FILE", description = "The snapshot.")
+    @Parameters(paramLabel = "FILE", description = "The snapshot file.")
     private Path path = Path.of("");
 
     @Override

@@ -26,8 +26,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "start",
         description = {
-            "Run a node until SIGTERM or SIGINT, which stop it cleanly (exit status 0).",
-            "LATTICE_<SECTION>_<KEY> in the environment sets a key of the configuration."
+            "Run a node. SIGTERM or SIGINT stops it cleanly, with exit status 0.",
+            "An environment variable LATTICE_<SECTION>_<KEY> overrides that key of the configuration."
         })
 final class StartCommand implements Callable<Integer> {
     private final Map<String, String> environment;
@@ -41,21 +41,20 @@ final class StartCommand implements Callable<Integer> {
     @Option(
             names = "--log-level",
             paramLabel = "LEVEL",
-            description = "error, warn, info, debug or trace; beats telemetry.log_level.")
+            description = "error, warn, info, debug or trace. Overrides telemetry.log_level.")
     private @Nullable String logLevel;
 
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "With --dev: where the data lies (default: lattice-dev).")
+            description = "With --dev: the directory for the data (default: lattice-dev).")
     private @Nullable Path dataDirectory;
 
     @Option(
             names = "--base-port",
             paramLabel = "P",
             description =
-                    "With --dev: the client port; the Raft port is the next, the metrics port the"
-                            + " one after that (default: "
+                    "With --dev: the client port. Raft uses P+1, and metrics use P+2 (default: "
                             + DevConfig.DEFAULT_BASE_PORT
                             + ").")
     private @Nullable Integer basePort;
@@ -63,9 +62,7 @@ final class StartCommand implements Callable<Integer> {
     @Option(
             names = "--force-new-cluster",
             description =
-                    "When the majority of a cluster is lost for good: make a new cluster of this"
-                            + " node alone out of its data. The others join it with empty directories."
-                            + " Once; not for a unit file.")
+                    "Create a new one-member cluster from this node's data, after a majority of the members is permanently lost. The other nodes then join it with empty directories. Use it for one start only, and never in a systemd unit file.")
     private boolean forceNewCluster;
 
     /// The mutually exclusive options that select the configuration: `--config` or `--dev`.
@@ -75,7 +72,7 @@ final class StartCommand implements Callable<Integer> {
 
         @Option(
                 names = "--dev",
-                description = "One node, plain text, reachable from this machine only.")
+                description = "Run a single development node without TLS, reachable only from this machine.")
         private boolean dev;
     }
 
@@ -106,10 +103,10 @@ final class StartCommand implements Callable<Integer> {
             return loadDev(overrides);
         }
         if (dataDirectory != null) {
-            throw new ParameterException(spec.commandLine(), "--data-dir goes with --dev only");
+            throw new ParameterException(spec.commandLine(), "--data-dir can be used only with --dev. With --config, set paths.data_dir in the configuration file.");
         }
         if (basePort != null) {
-            throw new ParameterException(spec.commandLine(), "--base-port goes with --dev only");
+            throw new ParameterException(spec.commandLine(), "--base-port can be used only with --dev. With --config, set the ports in the configuration file.");
         }
         return ConfigLoader.load(file, environment, overrides);
     }
@@ -134,8 +131,7 @@ final class StartCommand implements Callable<Integer> {
         if (!DevConfig.isLoopbackOnly(config)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--dev listens without TLS and so on the loopback interface only; use --config"
-                            + " to listen elsewhere");
+                    "--dev runs without TLS, so it may listen on the loopback interface only. Unset the LATTICE_ environment variable that sets another address, or use --config instead of --dev.");
         }
         spec.commandLine()
                 .getOut()

@@ -97,8 +97,8 @@ class MigratedLeasesTest {
         for (int run = 0; run < 2; run++) {
             assertThat(migrateTo("brief"))
                     .containsOnlyOnce(
-                            "warning: the lease 0000000000000077 has a TTL of 2592000 s, but only of 3600 s")
-                    .containsOnlyOnce("whose keys may vanish early: 1;");
+                            "warning: the lease 0000000000000077 has a TTL of 2592000 s, but only 3600 s")
+                    .containsOnlyOnce("warning: 1 lease(s) got a shorter TTL");
         }
     }
 }

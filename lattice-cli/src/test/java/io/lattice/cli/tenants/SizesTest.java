@@ -26,6 +26,6 @@ class SizesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "-1", "much", "1 GiBs", "9999999999PB"})
     void refusesAnythingElse(String text) {
-        assertThatThrownBy(() -> new Sizes().convert(text)).hasMessageContaining("allowed a size");
+        assertThatThrownBy(() -> new Sizes().convert(text)).hasMessageContaining("expected a size");
     }
 }

@@ -153,7 +153,7 @@ class CommandLineTest {
 
         assertThat(run("config", "check", file.toString())).isEqualTo(MISUSED);
 
-        assertThat(err.toString()).contains(file + ":1: a: found", file + ":3: raft.b: found");
+        assertThat(err.toString()).contains(file + ":1: a: unknown ", file + ":3: raft.b: unknown key");
     }
 
     @Test
@@ -194,7 +194,7 @@ class CommandLineTest {
                         StandardOpenOption.APPEND);
 
         assertThat(run("config", "check", file.toString())).isEqualTo(MISUSED);
-        assertThat(err.toString()).contains(key + ": found");
+        assertThat(err.toString()).contains(": " + key + ": ");
 
         run("start", "--config", file.toString());
         assertThat(started).hasSize(1);
@@ -204,7 +204,7 @@ class CommandLineTest {
     void startWithBadConfigurationStartsNothing() {
         assertThat(run("start", "--config", path("none.toml"))).isEqualTo(MISUSED);
 
-        assertThat(err.toString()).contains("no such file");
+        assertThat(err.toString()).contains("the configuration file does not exist");
         assertThat(started).isEmpty();
     }
 

@@ -167,7 +167,7 @@ final class CommandRulesTest {
                 .flatMap(HelpPages.Group::commands)
                 .containsExactlyInAnyOrderElementsOf(LATTICE.getSubcommands().keySet());
         assertThat(run("--help").out())
-                .containsSubsequence("Look into a cluster:", "status", "Examples:");
+                .containsSubsequence("Inspect a cluster:", "status", "Examples:");
     }
 
     @Test
@@ -175,7 +175,7 @@ final class CommandRulesTest {
         Run run = run("config -wjson check missing.toml");
 
         assertThat(run.out()).isEqualTo("{\"succeeded\":false}\n");
-        assertThat(run.err()).contains("no such file");
+        assertThat(run.err()).contains("the configuration file does not exist");
         assertThat(run("version --json").out()).hasLineCount(1).contains("\"etcd_api\":\"3.7");
     }
 }
