@@ -49,7 +49,7 @@ public final class AddressParser {
         requireReadable("key", key);
         if ((certificate == null) != (key == null)) {
             throw misused(
-                    "%s and %s: found only one of them; allowed both or neither"
+                    "%s and %s must be given together"
                             .formatted(option("cert"), option("key")));
         }
         List<URI> urls =
@@ -72,7 +72,7 @@ public final class AddressParser {
     /// @param scheme the scheme of a bare `host:port`
     public List<URI> urls(String option, List<String> given, String scheme) {
         if (given.isEmpty()) {
-            throw misused(option + ": found nothing; allowed one or more URLs");
+            throw misused(option + " needs at least one URL");
         }
         return given.stream().map(text -> url(option, text, scheme)).distinct().toList();
     }
@@ -87,8 +87,7 @@ public final class AddressParser {
         } catch (URISyntaxException e) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "%s: found \"%s\"; allowed host:port, http://host:port or https://host:port"
-                            .formatted(option, text),
+                    "invalid value \"%s\" for %s: expected host:port, http://host:port or https://host:port".formatted(text, option),
                     e);
         }
     }
@@ -115,7 +114,7 @@ public final class AddressParser {
         }
         if (colon < 1) {
             throw misused(
-                    "%s: found no password, and no terminal to ask at; allowed NAME:PASSWORD%s"
+                    "%s has no password, and there is no terminal to ask for one. Pass NAME:PASSWORD%s."
                             .formatted(
                                     option("user"),
                                     side == null ? ", or NAME with --password" : ""));
@@ -127,8 +126,7 @@ public final class AddressParser {
     private void requireReadable(String name, @Nullable Path file) {
         if (file != null && !Files.isReadable(file)) {
             throw misused(
-                    "%s: found \"%s\"; allowed a file that can be read"
-                            .formatted(option(name), file));
+                    "cannot read %s \"%s\". Check that the file exists and is readable by this user.".formatted(option(name), file));
         }
     }
 

@@ -14,7 +14,7 @@ public final class BumpOptions {
             names = "--bump-revision",
             paramLabel = "N",
             description =
-                    "Raise the revision by this much, for clients that remember later ones. It needs --mark-compacted.")
+                    "Raise the revision by N, so that it does not go backwards for clients that have seen later revisions. Requires --mark-compacted.")
     private long bump;
 
     @Option(names = "--mark-compacted", description = "Compact the history at the raised revision.")
@@ -25,8 +25,11 @@ public final class BumpOptions {
         if (bump < 0 || markCompacted != bump > 0) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--bump-revision and --mark-compacted: found %d and %s; allowed a number above 0 with --mark-compacted, or neither"
-                            .formatted(bump, markCompacted));
+                    bump < 0
+                            ? "invalid value \"%d\" for --bump-revision: expected a number above 0".formatted(bump)
+                            : markCompacted
+                                    ? "--mark-compacted requires --bump-revision with a number above 0"
+                                    : "--bump-revision requires --mark-compacted");
         }
         return bump;
     }

@@ -60,7 +60,7 @@ public final class ClusterConnection {
             names = "--user",
             paramLabel = "NAME[:PASSWORD]",
             description =
-                    "The user, if authentication is enabled (default: ETCDCTL_USER). A missing password is asked for.")
+                    "The user, if authentication is enabled (default: ETCDCTL_USER). Prompts for the password if none is given.")
     private @Nullable String user;
 
     @Option(
@@ -73,13 +73,13 @@ public final class ClusterConnection {
             names = "--as-tenant",
             paramLabel = "NAME",
             description =
-                    "The tenant whose client to be, if the certificate selects none that the endpoints host.")
+                    "Connect as a client of this tenant, if the certificate selects no tenant that the endpoints host.")
     private @Nullable String asTenant;
 
     @Option(
             names = "--auth-jwt-token",
             paramLabel = "TOKEN",
-            description = "A token, instead of --user.")
+            description = "Authenticate with this JWT instead of --user.")
     private @Nullable String token;
 
     @Option(
@@ -91,7 +91,7 @@ public final class ClusterConnection {
     @Option(
             names = "--discovery-srv-name",
             paramLabel = "NAME",
-            description = "The suffix of the service in those records.")
+            description = "The suffix of the service name in the SRV records of --discovery-srv.")
     private @Nullable String service;
 
     @Mixin private TransportOptions transport = new TransportOptions();
@@ -129,7 +129,7 @@ public final class ClusterConnection {
         if (token != null && user != null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--user and --auth-jwt-token: found both; allowed one of them");
+                    "--user and --auth-jwt-token cannot be used together");
         }
         return held != null && (token != null || name == null)
                 ? new ClusterAddress.Login.Token(held)
@@ -147,20 +147,18 @@ public final class ClusterConnection {
                     .trimResults()
                     .splitToList(Objects.requireNonNullElse(listed, DEFAULT_ENDPOINT));
         }
-        String failure =
-                "--discovery-srv: found no records for \"%s\"; allowed a domain with SRV records for _etcd-client%s._tcp"
-                        .formatted(searched, tls ? "-ssl" : "");
+        String records = "_etcd-client%s._tcp".formatted(tls ? "-ssl" : "");
         try {
             List<String> found =
                     ClientValues.discover(
                             searched, orVariable(service, environment, "discovery-srv-name"), tls);
             if (found.isEmpty()) {
-                throw new ParameterException(spec.commandLine(), failure);
+                throw new ParameterException(spec.commandLine(), "--discovery-srv: the domain \"%s\" has no SRV records for %s. Check the domain, or pass --endpoints.".formatted(searched, records));
             }
             return found;
         } catch (NamingException e) {
             throw new ParameterException(
-                    spec.commandLine(), failure + ", and a name server that responds", e);
+                    spec.commandLine(), "--discovery-srv: the DNS lookup of the SRV records for %s in \"%s\" failed. Check the domain and the name server, or pass --endpoints.".formatted(records, searched), e);
         }
     }
 

@@ -27,7 +27,7 @@ public final class Confirmation {
     public void requireAtTerminal(String question) throws IOException {
         if (!yes && !isAtTerminal()) {
             throw new IOException(
-                    "nothing was changed: found no terminal to ask at; allowed a terminal, or the option --yes");
+                    "nothing was changed, because there is no terminal to ask for confirmation. Run the command in a terminal, or pass --yes.");
         }
         require(question);
     }
@@ -37,7 +37,7 @@ public final class Confirmation {
     /// @throws IOException unless the answer is that name
     public void requireName(String question, String name) throws IOException {
         if (!yes && !ask(question + " ", "the name").equals(name)) {
-            throw new IOException("nothing was changed: found another name; allowed " + name);
+            throw new IOException("nothing was changed, because the name that you typed is not \"%s\"".formatted(name));
         }
     }
 
@@ -48,11 +48,11 @@ public final class Confirmation {
         if (!yes
                 && !Set.of("y", "yes")
                         .contains(ask(question + " [y/N] ", "y").toLowerCase(Locale.ROOT))) {
-            throw new IOException("nothing was changed");
+            throw new IOException("nothing was changed, because you did not confirm");
         }
     }
 
-    private String ask(String prompt, String allowed) throws IOException {
+    private String ask(String prompt, String expected) throws IOException {
         PrintWriter out = spec.commandLine().getOut();
         out.print(prompt);
         out.flush();
@@ -62,8 +62,8 @@ public final class Confirmation {
         if (answer == null) {
             out.println();
             throw new IOException(
-                    "nothing was changed: found no answer; allowed %s, or the option --yes"
-                            .formatted(allowed));
+                    "nothing was changed, because the input ended without a confirmation. Type %s to confirm, or pass --yes."
+                            .formatted(expected));
         }
         return answer.strip();
     }

@@ -22,7 +22,7 @@ public final class OutputFormat {
     @Option(
             names = {"-w", "--write-out"},
             paramLabel = "FORMAT",
-            description = "simple, table or json. The first two are the same.")
+            description = "The output format: simple, table or json. simple and table are the same.")
     private Format format = Format.SIMPLE;
 
     /// The standard output while it waits for its document.

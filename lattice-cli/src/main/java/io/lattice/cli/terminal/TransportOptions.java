@@ -33,7 +33,7 @@ public final class TransportOptions {
     @Option(
             names = "--keepalive-time",
             paramLabel = "TIME",
-            description = "The silence after which a node is pinged (default and minimum: 10s).")
+            description = "How long a connection may be idle before the node is pinged (default and minimum: 10s).")
     private @Nullable String keepAliveTime;
 
     @Option(
@@ -45,7 +45,7 @@ public final class TransportOptions {
     @Option(
             names = "--tls-server-name",
             paramLabel = "HOST",
-            description = "The name in the servers' certificates, as for a forwarded port.")
+            description = "The host name to expect in the servers' certificates, for example when connecting through a forwarded port.")
     private @Nullable String serverName;
 
     @Option(
@@ -55,7 +55,7 @@ public final class TransportOptions {
 
     @Option(
             names = "--insecure-transport",
-            description = "With =false, use TLS also without certificates.")
+            description = "Pass --insecure-transport=false to use TLS even without --cacert or --cert.")
     private @Nullable Boolean insecureTransport;
 
     /// Returns the settings, which default to etcdctl's variables in `environment`.
@@ -93,7 +93,7 @@ public final class TransportOptions {
             }
             Duration time = ClientValues.duration(text);
             if (time == null || time.isNegative() || time.compareTo(TIME_MAX) > 0) {
-                throw misused(option, text, "a time such as 500ms, 5s or 1m, up to 24h");
+                throw misused(option, text, "a duration such as 500ms, 5s or 1m, up to 24h");
             }
             return time.isZero() ? null : time;
         }
@@ -109,9 +109,9 @@ public final class TransportOptions {
                     };
         }
 
-        ParameterException misused(String option, String found, String allowed) {
+        ParameterException misused(String option, String value, String expected) {
             return new ParameterException(
-                    command, "--%s: found \"%s\"; allowed %s".formatted(option, found, allowed));
+                    command, "invalid value \"%s\" for --%s: expected %s".formatted(value, option, expected));
         }
     }
 }

@@ -72,7 +72,7 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
                     CertificateFactory.getInstance("X.509")
                             .generateCRLs(new ByteArrayInputStream(content));
             if (lists.isEmpty()) {
-                throw new IOException("no list in it");
+                throw new IOException("the file contains no revocation list");
             }
             return lists;
         } catch (GeneralSecurityException e) {
@@ -111,18 +111,12 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
         if (!rules.commonNames().isEmpty()
                 && (names.isEmpty() || !rules.commonNames().contains(names.getLast()))) {
             throw new CertificateException(
-                    "found a certificate of "
-                            + leaf.getSubjectX500Principal()
-                            + "; allowed are the common names "
-                            + rules.commonNames());
+                    "the certificate of %s does not have one of the allowed common names %s".formatted(leaf.getSubjectX500Principal(), rules.commonNames()));
         }
         if (!rules.hosts().isEmpty()
                 && rules.hosts().stream().noneMatch(host -> isGoodFor(leaf, host))) {
             throw new CertificateException(
-                    "found a certificate of "
-                            + leaf.getSubjectX500Principal()
-                            + "; allowed are those for "
-                            + rules.hosts());
+                    "the certificate of %s is not valid for any of the allowed hosts %s".formatted(leaf.getSubjectX500Principal(), rules.hosts()));
         }
     }
 

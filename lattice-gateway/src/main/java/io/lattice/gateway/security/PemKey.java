@@ -33,7 +33,7 @@ final class PemKey {
     static PrivateKey read(String pem, String algorithm) throws GeneralSecurityException {
         Matcher block = BLOCK.matcher(pem);
         if (!block.find()) {
-            throw new InvalidKeySpecException("no private key in it");
+            throw new InvalidKeySpecException("the file contains no private key");
         }
         // PKCS#8 marks encryption in the block type, and the older formats in a header.
         if (block.group().contains("ENCRYPTED")) {

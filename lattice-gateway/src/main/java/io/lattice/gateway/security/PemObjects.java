@@ -25,7 +25,7 @@ final class PemObjects {
                 "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n".formatted(form, content.strip());
         return switch (first(lines)) {
             case PEMKeyPair pair -> pair.getPrivateKeyInfo().getEncoded();
-            case null, default -> throw new IOException("another object than a key");
+            case null, default -> throw new IOException("the PEM block is not a key");
         };
     }
 
@@ -40,7 +40,7 @@ final class PemObjects {
         } catch (DecoderException e) {
             throw e;
         } catch (RuntimeException e) {
-            throw new IOException("a damaged object in PEM", e);
+            throw new IOException("the PEM block is damaged", e);
         }
     }
 }

@@ -155,13 +155,13 @@ public final class PortTls implements TlsReloader.Use {
             manager.updateTrustCredentials(material.ca().toArray(X509Certificate[]::new));
             return manager;
         } catch (GeneralSecurityException e) {
-            throw new IOException("the CA can't be used", e);
+            throw new IOException("cannot use the CA certificates", e);
         }
     }
 
     private SslContext build(TlsMaterial material) throws IOException {
         if (!material.fitsPort()) {
-            throw new IOException("found a certificate with " + material.keyForPort());
+            throw new IOException("the certificate has " + material.keyForPort());
         }
         SslContextBuilder builder =
                 SslContextBuilder.forServer(

@@ -85,7 +85,7 @@ public final class SignatureSchemes {
             ElfSymbols symbols = new ElfSymbols(ByteBuffer.wrap(library()));
             long base = base(symbols, ANCHORS.getFirst());
             if (base != base(symbols, ANCHORS.getLast())) {
-                throw new IOException("the loaded library is another one");
+                throw new IOException("the loaded library differs from the library file");
             }
             return Linker.nativeLinker()
                     .downcallHandle(

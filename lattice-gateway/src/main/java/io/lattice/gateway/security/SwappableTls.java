@@ -56,7 +56,7 @@ public final class SwappableTls implements TlsReloader.Use {
         try {
             trust.updateTrustCredentials(material.ca().toArray(X509Certificate[]::new));
         } catch (GeneralSecurityException e) {
-            throw new IOException("the CA can't be used", e);
+            throw new IOException("cannot use the CA certificates", e);
         }
         peers = material.peers();
         keys.updateIdentityCredentials(

@@ -78,8 +78,8 @@ public record TlsMaterial(
         REVOKED
     }
 
-    /// A problem with one of the TLS files: what was found, and what is allowed.
-    public record Problem(Part part, String found, String allowed) {}
+    /// A problem with one of the TLS files: the message is one sentence that names the file.
+    public record Problem(Part part, String message) {}
 
     /// Reads and checks the files.
     ///
@@ -130,7 +130,7 @@ public record TlsMaterial(
     private static IOException unusable(List<Problem> problems) {
         return new IOException(
                 problems.stream()
-                        .map(problem -> "found " + problem.found())
+                        .map(Problem::message)
                         .collect(Collectors.joining("; ", "TLS files: ", "")));
     }
 
@@ -155,8 +155,7 @@ public record TlsMaterial(
             problems.add(
                     new Problem(
                             Part.CHAIN,
-                            quote(files.chain()) + " with " + material.keyForPort(),
-                            "a certificate with a key of RSA, P-256, P-384, P-521 or Ed25519"));
+                            quote(files.chain()) + " has " + material.keyForPort()));
         }
         return List.copyOf(problems);
     }
@@ -176,7 +175,7 @@ public record TlsMaterial(
             List<String> usages = chain.getFirst().getExtendedKeyUsage();
             return usages == null || usages.contains(usage);
         } catch (CertificateParsingException e) {
-            throw new IOException("the certificate's usages can't be read", e);
+            throw new IOException("cannot read the certificate's extended key usages", e);
         }
     }
 
@@ -195,7 +194,7 @@ public record TlsMaterial(
     String keyForPort() {
         return "a key of algorithm "
                 + key.getAlgorithm()
-                + ", which the TLS libraries of the ports can't sign with";
+                + ", which is not supported for serving TLS: expected RSA, P-256, P-384, P-521 or Ed25519";
     }
 
     private static @Nullable TlsMaterial read(TlsFiles files, List<Problem> problems) {
@@ -226,16 +225,13 @@ public record TlsMaterial(
             problems.add(
                     new Problem(
                             Part.REVOKED,
-                            "\"%s\", which can't be read (%s)".formatted(rules.revoked(), e),
-                            "lists of revoked certificates in PEM or DER"));
+                            "cannot read \"%s\" (%s): expected certificate revocation lists in PEM or DER format".formatted(rules.revoked(), e)));
             return PeerCheck.NONE;
         }
     }
 
     private static @Nullable PrivateKey privateKey(
             String pem, X509Certificate leaf, TlsFiles files, List<Problem> problems) {
-        String allowed =
-                "an unencrypted private key in PEM (PKCS#8, PKCS#1 or SEC 1), of the certificate's algorithm";
         try {
             PrivateKey key = PemKey.read(pem, leaf.getPublicKey().getAlgorithm());
             if (belongTogether(key, leaf.getPublicKey())) {
@@ -244,34 +240,28 @@ public record TlsMaterial(
             problems.add(
                     new Problem(
                             Part.KEY,
-                            quote(files.key()) + ", which is not the certificate's key",
-                            "the key of the first certificate in " + files.chain()));
+                            "%s is not the certificate's key: it does not match the first certificate in %s".formatted(quote(files.key()), files.chain())));
         } catch (GeneralSecurityException e) {
             problems.add(
                     new Problem(
-                            Part.KEY, quote(files.key()) + " (" + e.getMessage() + ")", allowed));
+                            Part.KEY, "cannot use the key in %s (%s): expected an unencrypted private key in PEM format (PKCS#8, PKCS#1 or SEC 1), of the same algorithm as the certificate".formatted(quote(files.key()), e.getMessage())));
         }
         return null;
     }
 
     private static void checkDates(X509Certificate leaf, Path file, List<Problem> problems) {
-        String allowed = "a certificate that is valid now";
         try {
             leaf.checkValidity();
         } catch (CertificateExpiredException e) {
             problems.add(
                     new Problem(
                             Part.CHAIN,
-                            quote(file) + ", which expired on " + leaf.getNotAfter().toInstant(),
-                            allowed));
+                            "the certificate in %s expired on %s".formatted(quote(file), leaf.getNotAfter().toInstant())));
         } catch (CertificateNotYetValidException e) {
             problems.add(
                     new Problem(
                             Part.CHAIN,
-                            quote(file)
-                                    + ", which is not valid before "
-                                    + leaf.getNotBefore().toInstant(),
-                            allowed));
+                            "the certificate in %s is not valid before %s".formatted(quote(file), leaf.getNotBefore().toInstant())));
         }
     }
 
@@ -281,7 +271,6 @@ public record TlsMaterial(
         if (pem == null) {
             return List.of();
         }
-        String allowed = "a file with X.509 certificates in PEM";
         try {
             Collection<? extends Certificate> parsed =
                     CertificateFactory.getInstance("X.509")
@@ -292,11 +281,11 @@ public record TlsMaterial(
                                                     .replaceAll("")
                                                     .getBytes(StandardCharsets.ISO_8859_1)));
             if (parsed.isEmpty()) {
-                problems.add(new Problem(part, quote(file) + " without a certificate", allowed));
+                problems.add(new Problem(part, "%s contains no certificate: expected X.509 certificates in PEM format".formatted(quote(file))));
             }
             return parsed.stream().map(X509Certificate.class::cast).toList();
         } catch (CertificateException e) {
-            problems.add(new Problem(part, quote(file) + " (" + e.getMessage() + ")", allowed));
+            problems.add(new Problem(part, "cannot parse %s (%s): expected X.509 certificates in PEM format".formatted(quote(file), e.getMessage())));
             return List.of();
         }
     }
@@ -307,13 +296,12 @@ public record TlsMaterial(
             return TextFiles.read(file, StandardCharsets.ISO_8859_1);
         } catch (NoSuchFileException e) {
             problems.add(
-                    new Problem(part, quote(file) + ", which does not exist", "a readable file"));
+                    new Problem(part, quote(file) + " does not exist"));
         } catch (IOException e) {
             problems.add(
                     new Problem(
                             part,
-                            quote(file) + ", which can't be read (" + e + ")",
-                            "a readable file"));
+                            "cannot read %s: %s".formatted(quote(file), e)));
         }
         return null;
     }

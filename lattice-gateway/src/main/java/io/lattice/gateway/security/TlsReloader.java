@@ -53,7 +53,7 @@ public final class TlsReloader implements AutoCloseable {
                         Thread.ofPlatform().name("lattice-tls").daemon(),
                         () -> interval,
                         this::poll,
-                        e -> LOG.error("the poll of the TLS files failed", e));
+                        e -> LOG.error("cannot check the TLS files for changes", e));
     }
 
     /// A factory that creates a [Use] from the initially loaded material.
@@ -155,7 +155,7 @@ public final class TlsReloader implements AutoCloseable {
                 use.swap(material);
                 inUse = material;
                 LOG.info(
-                        "{}: certificate {} taken up, valid until {}",
+                        "{}: certificate {} reloaded, valid until {}",
                         port,
                         files.chain(),
                         material.chain().getFirst().getNotAfter().toInstant());
@@ -167,7 +167,7 @@ public final class TlsReloader implements AutoCloseable {
                 }
                 settled = found;
                 LOG.error(
-                        "{}: changed TLS files can't be used, so the previous ones stay in use: {}",
+                        "{}: cannot load the changed certificate, key or CA, so the previous ones stay in use: {}",
                         port,
                         e.getMessage(),
                         e instanceof IOException ? null : e);

@@ -68,7 +68,7 @@ public final class TokenKeys {
         if (method.family() == Family.HMAC) {
             byte[] secret = privateKey == null ? new byte[0] : Files.readAllBytes(privateKey);
             if (secret.length == 0) {
-                throw new InvalidKeySpecException("no secret, which is the private key's content");
+                throw new InvalidKeySpecException("the private key file, which holds the HMAC secret, is not set or is empty");
             }
             return new TokenKeys(method, secret, null, null);
         }
@@ -78,13 +78,13 @@ public final class TokenKeys {
                         : PemKey.read(read(privateKey), method.family().keyAlgorithm());
         PublicKey given = publicKey == null ? null : publicKey(method, read(publicKey));
         if (own == null && given == null) {
-            throw new InvalidKeySpecException("neither a private nor a public key");
+            throw new InvalidKeySpecException("neither a private nor a public key is set");
         }
         PublicKey shown = given != null || own == null ? given : publicOf(own);
         TokenKeys keys = new TokenKeys(method, null, own, shown);
         keys.requireCurve();
         if (own != null && !keys.verify(PROBE, trySigning(method, own))) {
-            throw new InvalidKeySpecException("public and private key don't belong together");
+            throw new InvalidKeySpecException("the public key does not match the private key");
         }
         return keys;
     }
@@ -94,7 +94,7 @@ public final class TokenKeys {
         try {
             return sign(method, key, PROBE);
         } catch (SignatureException e) {
-            throw new InvalidKeySpecException("a damaged private key, which can't sign", e);
+            throw new InvalidKeySpecException("the private key is damaged and cannot sign", e);
         }
     }
 
@@ -105,7 +105,7 @@ public final class TokenKeys {
     private void requireCurve() throws InvalidKeySpecException {
         if (publicKey instanceof ECKey key
                 && key.getParams().getCurve().getField().getFieldSize() != method.bits()) {
-            throw new InvalidKeySpecException("a key of another curve than P-" + method.bits());
+            throw new InvalidKeySpecException("the key is not on the curve P-" + method.bits());
         }
     }
 
@@ -116,12 +116,12 @@ public final class TokenKeys {
                     switch (PemObjects.first(pem)) {
                         case SubjectPublicKeyInfo key -> key;
                         case X509CertificateHolder holder -> holder.getSubjectPublicKeyInfo();
-                        case null, default -> throw new InvalidKeySpecException("no public key");
+                        case null, default -> throw new InvalidKeySpecException("the public key file contains no public key or certificate");
                     };
             return KeyFactory.getInstance(method.family().keyAlgorithm())
                     .generatePublic(new X509EncodedKeySpec(info.getEncoded()));
         } catch (IOException | DecoderException e) {
-            throw new InvalidKeySpecException("no public key in PEM", e);
+            throw new InvalidKeySpecException("the public key file is not valid PEM", e);
         }
     }
 
@@ -134,7 +134,7 @@ public final class TokenKeys {
                                             rsa.getModulus(), rsa.getPublicExponent()));
             case ECPrivateKey ec -> publicOf(ec);
             case EdECPrivateKey ed -> publicOf(ed);
-            default -> throw new InvalidKeySpecException("a private key without a public one");
+            default -> throw new InvalidKeySpecException("the public key cannot be derived from this private key, so it must be set too");
         };
     }
 
@@ -142,7 +142,7 @@ public final class TokenKeys {
         int bits = key.getParams().getCurve().getField().getFieldSize();
         var curve = ECNamedCurveTable.getByName("P-" + bits);
         if (curve == null) {
-            throw new InvalidKeySpecException("a key of an unknown curve");
+            throw new InvalidKeySpecException("the key is on an unsupported curve");
         }
         var point = curve.getG().multiply(key.getS()).normalize();
         BigInteger x = point.getAffineXCoord().toBigInteger();
@@ -154,7 +154,7 @@ public final class TokenKeys {
     private static PublicKey publicOf(EdECPrivateKey key) throws GeneralSecurityException {
         byte[] seed =
                 key.getBytes()
-                        .orElseThrow(() -> new InvalidKeySpecException("a key that can't be read"));
+                        .orElseThrow(() -> new InvalidKeySpecException("the private key cannot be read"));
         ASN1ObjectIdentifier type = EdECObjectIdentifiers.id_Ed25519;
         byte[] shown = new Ed25519PrivateKeyParameters(seed).generatePublicKey().getEncoded();
         try {
@@ -164,7 +164,7 @@ public final class TokenKeys {
                                     new SubjectPublicKeyInfo(new AlgorithmIdentifier(type), shown)
                                             .getEncoded()));
         } catch (IOException e) {
-            throw new InvalidKeySpecException("a public key that can't be written", e);
+            throw new InvalidKeySpecException("the public key cannot be encoded", e);
         }
     }
 
@@ -191,7 +191,7 @@ public final class TokenKeys {
             }
             return sign(method, privateKey, text);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("a key that has signed before can't", e);
+            throw new IllegalStateException("signing failed with a key that worked before", e);
         }
     }
 

@@ -109,7 +109,7 @@ class PeerCheckTest {
                 .singleElement()
                 .satisfies(problem -> {
                     assertThat(problem.part()).isEqualTo(Part.REVOKED);
-                    assertThat(problem.found()).contains(list.toString());
+                    assertThat(problem.message()).contains(list.toString());
                 });
     }
 

@@ -121,7 +121,7 @@ class TlsMaterialTest {
         assertThat(TlsMaterial.problems(dsa)).as("for a client").isEmpty();
         assertThat(TlsMaterial.portProblems(dsa))
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.found()).contains("DSA"));
+                .satisfies(problem -> assertThat(problem.message()).contains("DSA"));
         NodeTls port = new NodeTls(TlsMaterial.load(files));
         SslContext before = port.port().context();
         assertThatThrownBy(() -> port.swap(TlsMaterial.load(dsa)))
@@ -219,7 +219,7 @@ class TlsMaterialTest {
                 .singleElement()
                 .satisfies(problem -> {
                     assertThat(problem.part()).isEqualTo(Part.KEY);
-                    assertThat(problem.found()).contains("not the certificate's key");
+                    assertThat(problem.message()).contains("not the certificate's key");
                 });
     }
 
@@ -235,7 +235,7 @@ class TlsMaterialTest {
         assertThat(TlsMaterial.problems(new TlsFiles(files.chain(), other, files.ca())))
                 .singleElement()
                 .satisfies(problem ->
-                        assertThat(problem.found()).contains("not the certificate's key"));
+                        assertThat(problem.message()).contains("not the certificate's key"));
     }
 
     @Test
@@ -250,10 +250,10 @@ class TlsMaterialTest {
 
         assertThat(TlsMaterial.problems(expired))
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.found()).contains("expired on"));
+                .satisfies(problem -> assertThat(problem.message()).contains("expired on"));
         assertThat(TlsMaterial.problems(early))
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.found()).contains("not valid before"));
+                .satisfies(problem -> assertThat(problem.message()).contains("not valid before"));
     }
 
     @Test
@@ -287,7 +287,7 @@ class TlsMaterialTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'', no private key in it",
+        "'', contains no private key",
         "'-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----', not a private key of",
         "'-----BEGIN PRIVATE KEY-----\nA\n-----END PRIVATE KEY-----', not valid base64",
         "'-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----', not a private key of",
@@ -300,7 +300,7 @@ class TlsMaterialTest {
 
         assertThat(TlsMaterial.problems(new TlsFiles(files.chain(), bad, files.ca())))
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.found()).contains(found));
+                .satisfies(problem -> assertThat(problem.message()).contains(found));
     }
 
     @Test

@@ -50,7 +50,7 @@ class TokenKeysTest {
             Path other = pem("PUBLIC KEY", pair(method, 1).getPublic().getEncoded());
             assertThatThrownBy(() -> TokenKeys.load(method, privateKey, other))
                     .isInstanceOf(GeneralSecurityException.class)
-                    .hasMessage("public and private key don't belong together");
+                    .hasMessage("the public key does not match the private key");
         }
 
         byte[] signature = keys.sign(TEXT);
@@ -83,7 +83,7 @@ class TokenKeysTest {
 
         assertThatThrownBy(() -> TokenKeys.load(SignMethod.ES512, key, null))
                 .isInstanceOf(GeneralSecurityException.class)
-                .hasMessage("a key of another curve than P-521");
+                .hasMessage("the key is not on the curve P-521");
     }
 
     /// One of two.

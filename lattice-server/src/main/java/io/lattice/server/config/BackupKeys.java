@@ -84,7 +84,7 @@ final class BackupKeys {
             ConfigKey.optional(
                     "encryption.keyring_command",
                     ValueType.someOf(
-                            ValueType.text(Pattern.compile("\\P{Cc}+"), "that are not empty")));
+                            ValueType.text(Pattern.compile("\\P{Cc}+"), "a string that is not empty")));
 
     private BackupKeys() {}
 
@@ -110,7 +110,7 @@ final class BackupKeys {
     static ValueType<Duration> duration(Duration max) {
         Predicate<Duration> inRange = value -> value.isPositive() && value.compareTo(max) <= 0;
         return ValueType.string(
-                "a time such as \"90s\" or \"1h30m\", from 1s to " + Durations.format(max),
+                "a duration such as \"90s\" or \"1h30m\", from 1s to " + Durations.format(max),
                 text -> {
                     Duration value = Durations.parse(text);
                     return value != null && inRange.test(value) ? value : null;
@@ -132,8 +132,7 @@ final class BackupKeys {
                 && !settings.isBroken(HOLD_MAX)) {
             settings.report(
                     HOLD_MAX,
-                    Durations.format(holdMax),
-                    "more than backup.interval, which is " + Durations.format(interval));
+                    "%s is too short: it must be longer than backup.interval, which is %s".formatted(Durations.format(holdMax), Durations.format(interval)));
         }
         S3Options s3 =
                 new S3Options(
@@ -150,8 +149,7 @@ final class BackupKeys {
                 && (s3.sse() == null || !s3.sse().startsWith("aws:kms"))) {
             settings.report(
                     S3_SSE_KMS_KEY_ID,
-                    ValueType.quote(s3.sseKmsKeyId()),
-                    "nothing unless backup.s3_sse is \"aws:kms\" or \"aws:kms:dsse\"");
+                    "the KMS key %s can be used only if backup.s3_sse is \"aws:kms\" or \"aws:kms:dsse\"".formatted(ValueType.quote(s3.sseKmsKeyId())));
         }
         return new BackupConfig(
                 to,
@@ -171,11 +169,11 @@ final class BackupKeys {
         }
         if (command != null) {
             settings.report(
-                    KEYRING_COMMAND, "a command", "nothing if encryption.keyring_path is set");
+                    KEYRING_COMMAND, "cannot be used together with encryption.keyring_path. Set only one of them.");
         }
         requireOutside(settings, KEYRING, file, paths);
         if (to instanceof Location.Folder(var folder) && file.startsWith(folder)) {
-            settings.report(KEYRING, ValueType.quote(file.toString()), "a path outside backup.to");
+            settings.report(KEYRING, "the keyring %s is inside backup.to, with the backups that it protects. Move it to a path outside backup.to.".formatted(ValueType.quote(file.toString())));
         }
         if (!settings.isBroken(KEYRING)) {
             requireKeyring(settings, file);
@@ -188,16 +186,16 @@ final class BackupKeys {
             var _ = KeyringFile.read(file);
         } catch (KeyringException e) {
             settings.report(
-                    KEYRING, e.found() + " in " + ValueType.quote(file.toString()), e.allowed());
+                    KEYRING, "%s is not a valid keyring: %s".formatted(ValueType.quote(file.toString()), e.problem()));
         } catch (IOException e) {
-            settings.report(KEYRING, ValueType.quote(file.toString()), "a file that can be read");
+            settings.report(KEYRING, String.valueOf(e.getMessage()));
         }
     }
 
     private static @Nullable Path readable(Settings settings, ConfigKey<Path> key) {
         Path file = settings.getPath(key);
         if (file != null && (!Files.isRegularFile(file) || !Files.isReadable(file))) {
-            settings.report(key, ValueType.quote(file.toString()), "a file that can be read");
+            settings.report(key, "cannot read %s. Check that it exists, is a regular file, and is readable by this user.".formatted(ValueType.quote(file.toString())));
         }
         return file;
     }
@@ -208,8 +206,7 @@ final class BackupKeys {
         if (path.startsWith(paths.dataDir()) || path.startsWith(paths.walDir())) {
             settings.report(
                     key,
-                    ValueType.quote(path.toString()),
-                    "a path outside paths.data_dir and paths.wal_dir");
+                    "%s is inside the node's data or log directory. Choose a path outside paths.data_dir and paths.wal_dir.".formatted(ValueType.quote(path.toString())));
         }
     }
 }

@@ -96,7 +96,7 @@ final class ConfigAssembler {
                         controlPlane, cluster, grpc, storage, tenants, telemetry, tuning)) {
             if (violation.keys().stream().noneMatch(settings::isBroken)) {
                 settings.report(
-                        violation.keys().getFirst(), violation.found(), violation.allowed());
+                        violation.keys().getFirst(), violation.message());
             }
         }
         List<Problem> problems = settings.problems();
@@ -129,15 +129,12 @@ final class ConfigAssembler {
         if (settings.has(ConfigKeys.CLUSTER_RAFT_ADDRESS)) {
             settings.report(
                     ConfigKeys.CLUSTER_RAFT_ADDRESS,
-                    String.valueOf(settings.get(ConfigKeys.CLUSTER_RAFT_ADDRESS)),
-                    "nothing if control_plane.mode is \"clustor\": the manifest has the nodes'"
-                            + " addresses");
+                    "cannot be set if control_plane.mode is \"clustor\", because the control plane's manifest has the nodes' addresses. Remove this key.");
         }
         for (String tenant : settings.tenants()) {
             settings.report(
                     TenantKeys.table(tenant),
-                    "a tenant",
-                    "none if control_plane.mode is \"clustor\": the manifest has the tenants");
+                    "tenants cannot be defined here if control_plane.mode is \"clustor\". Remove this table, and define the tenant in the control plane's manifest.");
         }
     }
 
@@ -290,8 +287,7 @@ final class ConfigAssembler {
         if (isOtherThanDirectory(path)) {
             settings.report(
                     key,
-                    ValueType.quote(path.toString()) + ", which is not a directory",
-                    "a directory, or a path where one can be made");
+                    "%s exists, but is not a directory. Give a directory, or a path where one can be created.".formatted(ValueType.quote(path.toString())));
         }
         return path;
     }
@@ -301,8 +297,7 @@ final class ConfigAssembler {
         if (avoids && !settings.getOrDefault(ConfigKeys.RAFT_COMPARE_HEALTH)) {
             settings.report(
                     ConfigKeys.RAFT_AVOID_LEADERSHIP,
-                    "true",
-                    "false while raft.compare_health is false");
+                    "cannot be true while raft.compare_health is false. Turn raft.compare_health on, or turn this setting off.");
         }
         return avoids;
     }
@@ -370,10 +365,7 @@ final class ConfigAssembler {
             boolean alone = privateKey == null && publicKey != null;
             settings.report(
                     alone ? ConfigKeys.AUTH_JWT_PUBLIC_KEY : ConfigKeys.AUTH_JWT_PRIVATE_KEY,
-                    e instanceof NoSuchFileException
-                            ? "a file that doesn't exist: " + e.getMessage()
-                            : String.valueOf(e.getMessage()),
-                    "keys for auth.jwt_sign_method = \"" + method + "\"");
+                    "cannot load the JWT keys for auth.jwt_sign_method \"%s\": %s".formatted(method, e instanceof NoSuchFileException ? e.getMessage() + " does not exist" : e.getMessage()));
             return null;
         }
     }
@@ -387,8 +379,7 @@ final class ConfigAssembler {
         } catch (IOException e) {
             settings.report(
                     ConfigKeys.CLUSTER_NODE_ID,
-                    "nothing, and the host name can't be read (" + e + ")",
-                    ConfigKeys.CLUSTER_NODE_ID.type().allowed());
+                    "not set, and the host name, which is the default, cannot be read (%s). Set it to %s.".formatted(e, ConfigKeys.CLUSTER_NODE_ID.type().expected()));
             return FALLBACK_NODE_ID;
         }
         if (ConfigKeys.CLUSTER_NODE_ID.type().accepts().test(name)) {
@@ -396,8 +387,7 @@ final class ConfigAssembler {
         }
         settings.report(
                 ConfigKeys.CLUSTER_NODE_ID,
-                "nothing, and the host name " + ValueType.quote(name) + " can't be used",
-                ConfigKeys.CLUSTER_NODE_ID.type().allowed());
+                "not set, and the host name %s, which is the default, is not a valid node ID. Set it to %s.".formatted(ValueType.quote(name), ConfigKeys.CLUSTER_NODE_ID.type().expected()));
         return FALLBACK_NODE_ID;
     }
 

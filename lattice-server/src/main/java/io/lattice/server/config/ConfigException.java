@@ -27,13 +27,12 @@ public final class ConfigException extends Exception {
     ///
     /// @param place the source location: `file:line`, `environment LATTICE_…` or `command line`
     /// @param key the dotted key, or another subject of the problem, such as `syntax`
-    /// @param found a description of the offending value
-    /// @param allowed a description of the valid values
-    public record Problem(String place, String key, String found, String allowed) {
-        /// Returns the line that operators see: `place: key: found X; allowed Y`.
+    /// @param message what is wrong, and what to do about it
+    public record Problem(String place, String key, String message) {
+        /// Returns the line that operators see: `place: key: message`.
         @Override
         public String toString() {
-            return place + ": " + key + ": found " + found + "; allowed " + allowed;
+            return place + ": " + key + ": " + message;
         }
     }
 }

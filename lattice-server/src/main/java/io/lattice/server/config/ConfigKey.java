@@ -34,7 +34,7 @@ record ConfigKey<T>(String name, ValueType<T> type, @Nullable T defaultValue, bo
     T require(T value) {
         if (!type.accepts().test(value)) {
             throw new IllegalArgumentException(
-                    name + ": found " + value + "; allowed " + type.allowed());
+                    name + ": " + Settings.invalid(value, type.expected()));
         }
         return value;
     }

@@ -42,20 +42,20 @@ final class ConfigKeys {
     static final ValueType<String> NAME =
             ValueType.text(
                     Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}"),
-                    "1 to 63 letters, digits, '.', '_' or '-', the first a letter or digit");
+                    "1 to 63 letters, digits, '.', '_' or '-', starting with a letter or digit");
 
     /// A node id may be as long as a fully qualified host name, which some etcd deployments use as
     /// the member name.
     static final ValueType<String> NODE_ID =
             ValueType.text(
                     MemberNames.NODE_ID,
-                    "1 to 255 letters, digits, '.', '_' or '-', the first a letter or digit");
+                    "1 to 255 letters, digits, '.', '_' or '-', starting with a letter or digit");
 
     /// A common name or subject alternative name of a certificate.
     static final ValueType<String> IDENTITY =
             ValueType.text(
                     Pattern.compile("\\S(.{0,253}\\S)?"),
-                    "1 to 255 characters, none but inner ones blank");
+                    "1 to 255 characters without spaces around them");
 
     /// It has a section of its own, because older versions ignore the variables of unknown sections.
     static final ConfigKey<Integer> UPGRADE_HELD_LEVEL =
@@ -186,7 +186,7 @@ final class ConfigKeys {
                     ValueType.list(
                             ValueType.text(
                                     Pattern.compile(String.join("|", CipherSuites.SOUND)),
-                                    String.join(", ", CipherSuites.SOUND))));
+                                    "one of " + String.join(", ", CipherSuites.SOUND))));
     static final ConfigKey<Integer> GRPC_MAX_CONNECTIONS =
             ConfigKey.withDefault(
                     "listeners.grpc.max_connections", ValueType.int32(1, 1_000_000), 10_000);
@@ -295,7 +295,7 @@ final class ConfigKeys {
                     "auth.jwt_sign_method",
                     ValueType.text(
                             Pattern.compile(String.join("|", SignMethod.names())),
-                            String.join(", ", SignMethod.names())),
+                            "one of " + String.join(", ", SignMethod.names())),
                     SignMethod.RS256.text());
     static final ConfigKey<Path> AUTH_JWT_PRIVATE_KEY =
             ConfigKey.optional("auth.jwt_private_key_path", ValueType.path());

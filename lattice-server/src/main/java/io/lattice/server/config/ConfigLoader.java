@@ -101,8 +101,7 @@ public final class ConfigLoader {
                             new Problem(
                                     file.toString(),
                                     "file",
-                                    unreadable(e),
-                                    "a readable TOML file in UTF-8")));
+                                    unreadable(e))));
         }
     }
 
@@ -146,8 +145,7 @@ public final class ConfigLoader {
                             settings.report(
                                     filePlace(name, directory, error.position()),
                                     "syntax",
-                                    String.valueOf(error.getMessage()),
-                                    "TOML 1.0"));
+                                    "not valid TOML 1.0: " + error.getMessage()));
             throw new ConfigException(settings.problems());
         }
         readTable(settings, parsed, "", name, directory);
@@ -166,28 +164,27 @@ public final class ConfigLoader {
                         notice(
                                 !config.cluster().peers().isEmpty()
                                         && config.cluster().peers().size() % 2 == 0,
-                                "an even number of voters tolerates no more failures than one voter"
-                                        + " less"),
+                                "cluster.peers has an even number of members, which tolerates no more failures than one member fewer. Use an odd number."),
                         notice(
                                 config.grpc().isOpenWithoutTls(),
                                 "the client port is open to the network without TLS"),
                         notice(
                                 config.cluster().clientUrls().stream()
                                         .anyMatch(url -> !config.grpc().speaks(url)),
-                                "clients that ask for the members are sent to %s: what answers there has to stand before the client port, which speaks %s only"
+                                "the member list advertises %s to clients, but the client port accepts only %s. Correct cluster.client_urls (--advertise-client-urls), unless a proxy serves those URLs."
                                         .formatted(
                                                 config.cluster().clientUrls(),
                                                 config.grpc().insecure() ? "plain text" : "TLS")),
                         notice(
                                 opensRaftPortToClients(config),
-                                "clients' certificates open the Raft port, too: cluster.caller_chain_path is for clients only, and they have the same CA"),
+                                "any client certificate is accepted on the Raft port too, because cluster.caller_chain_path is a client-only certificate from the same CA as the clients'. Give the nodes their own CA, or set cluster.peer_common_names."),
                         notice(
                                 config.grpc().binds().stream().anyMatch(ListenAddress::isWildcard)
                                         && config.cluster().clientUrls().stream()
                                                 .anyMatch(ConfigLoader::isLoopback),
-                                "clients on other machines that ask for the members are sent to "
+                                "the member list advertises "
                                         + config.cluster().clientUrls()
-                                        + ": cluster.client_urls says what reaches this node"))
+                                        + " to clients, and other machines cannot reach a loopback address. Set cluster.client_urls (--advertise-client-urls) to an address of this node that they can reach."))
                 .flatMap(Function.identity())
                 .toList();
     }
@@ -241,7 +238,7 @@ public final class ConfigLoader {
                 settings.section(name, place);
                 readTable(settings, section, name + ".", file, directory);
             } else {
-                settings.report(place, name, Settings.render(value), "a table");
+                settings.report(place, name, notASection(name, value));
             }
         }
     }
@@ -265,8 +262,7 @@ public final class ConfigLoader {
                         settings.report(
                                 place,
                                 variable,
-                                "a variable of a key that does not exist",
-                                nearest(variable, keys.keySet()) + " (nearest name)");
+                                unknown("variable", variable, keys.keySet()));
                     }
                 });
     }
@@ -290,8 +286,20 @@ public final class ConfigLoader {
         settings.report(
                 place,
                 name,
-                section ? "a section that does not exist" : "a key that does not exist",
-                nearest(name, section ? SECTIONS : KEYS.keySet()) + " (nearest name)");
+                section ? unknown("section", name, SECTIONS) : unknown("key", name, KEYS.keySet()));
+    }
+
+    /// Returns the message for an unknown name. The tolerance grows with the length of the name,
+    /// so that a key without its suffix, such as `_bytes`, gets a suggestion too.
+    static String unknown(String kind, String name, Iterable<String> candidates) {
+        String nearest = nearest(name, candidates);
+        return NameDistance.between(name, nearest) <= Math.max(2, nearest.length() / 3)
+                ? "unknown %s. Did you mean \"%s\"?".formatted(kind, nearest)
+                : "unknown %s. Remove it, or correct its name.".formatted(kind);
+    }
+
+    static String notASection(String name, Object value) {
+        return Settings.invalid(Settings.render(value), "a table, written as [" + name + "]");
     }
 
     private static Stream<String> withParents(String section) {
@@ -315,7 +323,7 @@ public final class ConfigLoader {
         return ENVIRONMENT_PREFIX + name.replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
-    static String nearest(String name, Iterable<String> candidates) {
+    private static String nearest(String name, Iterable<String> candidates) {
         String best = "";
         int bestDistance = Integer.MAX_VALUE;
         for (String candidate : candidates) {
@@ -335,10 +343,10 @@ public final class ConfigLoader {
 
     private static String unreadable(IOException e) {
         return switch (e) {
-            case NoSuchFileException _ -> "no such file";
-            case AccessDeniedException _ -> "a file that this user may not read";
-            case CharacterCodingException _ -> "a file that is not UTF-8";
-            default -> "a file that can't be read (" + e + ")";
+            case NoSuchFileException _ -> "the configuration file does not exist";
+            case AccessDeniedException _ -> "cannot read the configuration file: permission denied";
+            case CharacterCodingException _ -> "the configuration file is not valid UTF-8. Save it in UTF-8.";
+            default -> "cannot read the configuration file: " + e;
         };
     }
 }

@@ -34,10 +34,10 @@ final class ConfigRules {
     /// A violated constraint between configuration keys.
     ///
     /// @param keys the keys that contradict each other; the problem is reported for the first one
-    record Violation(List<ConfigKey<?>> keys, String found, String allowed) {
+    record Violation(List<ConfigKey<?>> keys, String message) {
         @Override
         public String toString() {
-            return keys.getFirst().name() + ": found " + found + "; allowed " + allowed;
+            return keys.getFirst().name() + ": " + message;
         }
     }
 
@@ -77,8 +77,8 @@ final class ConfigRules {
         return List.copyOf(rules.violations);
     }
 
-    private void add(String found, String allowed, ConfigKey<?>... keys) {
-        violations.add(new Violation(List.of(keys), found, allowed));
+    private void add(String message, ConfigKey<?>... keys) {
+        violations.add(new Violation(List.of(keys), message));
     }
 
     private void controlPlane(ControlPlane controlPlane) {
@@ -87,17 +87,14 @@ final class ConfigRules {
         }
         if (controlPlane.endpoints().isEmpty()) {
             add(
-                    "no endpoints",
-                    "at least one if control_plane.mode is \"clustor\"",
+                    "at least one endpoint is required if control_plane.mode is \"clustor\"",
                     ConfigKeys.CONTROL_PLANE_ENDPOINTS,
                     ConfigKeys.CONTROL_PLANE_MODE);
         }
         for (URI endpoint : controlPlane.endpoints()) {
             if ("https".equals(endpoint.getScheme()) && controlPlane.tls() == null) {
                 add(
-                        ValueType.quote(endpoint.toString()) + " without certificates",
-                        "https endpoints together with tls_chain_path, tls_key_path and tls_ca_path"
-                                + " of control_plane, or of the client port",
+                        "%s uses https, but there are no TLS files for it. Set tls_chain_path, tls_key_path and tls_ca_path in [control_plane], or give the client port a certificate, a key and a CA.".formatted(ValueType.quote(endpoint.toString())),
                         ConfigKeys.CONTROL_PLANE_ENDPOINTS,
                         ConfigKeys.CONTROL_PLANE_TLS_CHAIN,
                         ConfigKeys.CONTROL_PLANE_TLS_KEY,
@@ -114,15 +111,13 @@ final class ConfigRules {
     private void placement(Cluster cluster) {
         if (!cluster.join().isEmpty()) {
             add(
-                    cluster.join().toString(),
-                    "nothing if control_plane.mode is \"clustor\": the manifest places the nodes",
+                    "cannot be set if control_plane.mode is \"clustor\", because the control plane's manifest places the nodes. Remove this key.",
                     PlacementKeys.CLUSTER_JOIN,
                     ConfigKeys.CONTROL_PLANE_MODE);
         }
         if (!cluster.peers().isEmpty()) {
             add(
-                    cluster.peers().toString(),
-                    "nothing if control_plane.mode is \"clustor\": the manifest places the nodes",
+                    "cannot be set if control_plane.mode is \"clustor\", because the control plane's manifest places the nodes. Remove this key.",
                     ConfigKeys.CLUSTER_PEERS,
                     ConfigKeys.CONTROL_PLANE_MODE);
         }
@@ -131,15 +126,13 @@ final class ConfigRules {
     private void join(Cluster cluster) {
         if (!cluster.peers().isEmpty()) {
             add(
-                    cluster.join() + " together with cluster.peers",
-                    "cluster.peers on a member of group g1, and cluster.join on any other node",
+                    "cannot be used together with cluster.peers. Set cluster.peers on the members of group g1, and cluster.join on all other nodes.",
                     PlacementKeys.CLUSTER_JOIN,
                     ConfigKeys.CLUSTER_PEERS);
         }
         if (cluster.join().stream().anyMatch(HostPort::isWildcard)) {
             add(
-                    cluster.join().toString(),
-                    "addresses that this node can dial",
+                    "%s contains a wildcard address. List addresses that this node can connect to.".formatted(cluster.join()),
                     PlacementKeys.CLUSTER_JOIN);
         }
     }
@@ -147,8 +140,7 @@ final class ConfigRules {
     private void peers(Cluster cluster) {
         if (cluster.peers().isEmpty()) {
             add(
-                    "no peers",
-                    "at least this node itself",
+                    "the list is empty. It must contain at least this node.",
                     ConfigKeys.CLUSTER_PEERS,
                     PlacementKeys.CLUSTER_JOIN);
         }
@@ -157,28 +149,23 @@ final class ConfigRules {
         for (Peer peer : cluster.peers()) {
             if (!ids.add(peer.nodeId())) {
                 add(
-                        "the node id " + peer.nodeId() + " twice",
-                        "each node id once",
+                        "the node ID %s is listed more than once".formatted(peer.nodeId()),
                         ConfigKeys.CLUSTER_PEERS);
             }
             if (!addresses.add(peer.raftAddress())) {
                 add(
-                        "the address " + peer.raftAddress() + " twice",
-                        "each address once",
+                        "the address %s is listed more than once".formatted(peer.raftAddress()),
                         ConfigKeys.CLUSTER_PEERS);
             }
             if (peer.raftAddress().isWildcard()) {
                 add(
-                        "the address " + peer.raftAddress(),
-                        "addresses that the other nodes can dial",
+                        "%s is a wildcard address. List addresses that the other nodes can connect to.".formatted(peer.raftAddress()),
                         ConfigKeys.CLUSTER_PEERS);
             }
         }
         if (cluster.initialState() == InitialState.EXISTING && cluster.peers().size() == 1) {
             add(
-                    "\"existing\" without other nodes in cluster.peers",
-                    "all members of the cluster that this node is to join in cluster.peers, including this node."
-                            + " With \"new\", it creates a separate cluster",
+                    "cannot join an \"existing\" cluster, because cluster.peers lists no other nodes. List all members of that cluster there, including this node. With \"new\", this node would create a separate cluster.",
                     ConfigKeys.CLUSTER_INITIAL_STATE,
                     ConfigKeys.CLUSTER_PEERS);
         }
@@ -189,17 +176,14 @@ final class ConfigRules {
                         self -> raftAddress(cluster, self),
                         () ->
                                 add(
-                                        cluster.peers() + " without this node",
-                                        "a list with an entry for cluster.node_id "
-                                                + cluster.nodeId(),
+                                        "%s does not include this node, whose cluster.node_id is %s. Add an entry for it, or correct cluster.node_id.".formatted(cluster.peers(), cluster.nodeId()),
                                         ConfigKeys.CLUSTER_PEERS,
                                         ConfigKeys.CLUSTER_NODE_ID,
                                         PlacementKeys.CLUSTER_JOIN));
         if (cluster.raftAddress().isWildcard()
                 || cluster.raftAddress().port() == HostPort.ANY_PORT) {
             add(
-                    cluster.raftAddress().toString(),
-                    "an address that the other nodes can dial",
+                    "the other nodes cannot connect to %s. Give an address with a specific host and port.".formatted(cluster.raftAddress()),
                     ConfigKeys.CLUSTER_RAFT_ADDRESS);
         }
     }
@@ -207,11 +191,7 @@ final class ConfigRules {
     private void raftAddress(Cluster cluster, Peer self) {
         if (!self.raftAddress().equals(cluster.raftAddress())) {
             add(
-                    cluster.raftAddress().toString(),
-                    self.raftAddress()
-                            + ", the address of "
-                            + self.nodeId()
-                            + " in cluster.peers (or leave the key out)",
+                    "%s differs from %s, the address of %s in cluster.peers. Use the same address, or remove this key.".formatted(cluster.raftAddress(), self.raftAddress(), self.nodeId()),
                     ConfigKeys.CLUSTER_RAFT_ADDRESS,
                     ConfigKeys.CLUSTER_PEERS,
                     ConfigKeys.CLUSTER_NODE_ID);
@@ -221,8 +201,7 @@ final class ConfigRules {
                 && cluster.raftBinds().stream().allMatch(HostPort::isLoopback)
                 && !self.raftAddress().isLoopback()) {
             add(
-                    cluster.raftBind() + ", which the other nodes can't reach",
-                    "an address of the interface of " + self.raftAddress(),
+                    "%s is a loopback address, but the other nodes connect to this node at %s. Listen on that address, or on 0.0.0.0.".formatted(cluster.raftBind(), self.raftAddress()),
                     ConfigKeys.CLUSTER_RAFT_BIND,
                     ConfigKeys.CLUSTER_PEERS,
                     ConfigKeys.CLUSTER_NODE_ID);
@@ -232,16 +211,14 @@ final class ConfigRules {
     private void plainBinds(GrpcListener grpc) {
         if (grpc.insecure() && !grpc.plainBinds().isEmpty()) {
             add(
-                    grpc.plainBinds() + " on a port without TLS",
-                    "listeners.grpc.more_binds, which is in plain text then",
+                    "cannot be set if the client port has no TLS. Move %s to listeners.grpc.more_binds.".formatted(grpc.plainBinds()),
                     ConfigKeys.GRPC_PLAIN_BINDS,
                     ConfigKeys.GRPC_INSECURE);
         }
         for (ListenAddress plain : grpc.plainBinds()) {
             if (grpc.binds().stream().anyMatch(plain::collidesWith)) {
                 add(
-                        plain + ", where listeners.grpc.bind has TLS",
-                        "another port",
+                        "%s cannot serve plain text, because the same port already serves TLS. Choose another port.".formatted(plain),
                         ConfigKeys.GRPC_PLAIN_BINDS,
                         ConfigKeys.GRPC_BIND,
                         ConfigKeys.GRPC_MORE_BINDS);
@@ -252,16 +229,14 @@ final class ConfigRules {
     private void listener(GrpcListener grpc) {
         if (grpc.minTlsVersion().compareTo(grpc.maxTlsVersion()) > 0) {
             add(
-                    grpc.maxTlsVersion().toString(),
-                    "at least listeners.grpc.min_tls_version, which is " + grpc.minTlsVersion(),
+                    "%s is lower than listeners.grpc.min_tls_version, which is %s".formatted(grpc.maxTlsVersion(), grpc.minTlsVersion()),
                     ConfigKeys.GRPC_MAX_TLS_VERSION,
                     ConfigKeys.GRPC_MIN_TLS_VERSION);
         }
         if (!grpc.allBinds().containsAll(grpc.httpBinds())
                 || grpc.httpBinds().containsAll(grpc.allBinds())) {
             add(
-                    grpc.httpBinds().toString(),
-                    "some of the addresses of the client port, but not all: " + grpc.allBinds(),
+                    "invalid value %s: expected some of the client port's addresses %s, but not all, because gRPC needs one".formatted(grpc.httpBinds(), grpc.allBinds()),
                     ConfigKeys.GRPC_HTTP_BINDS,
                     ConfigKeys.GRPC_BIND,
                     ConfigKeys.GRPC_MORE_BINDS,
@@ -273,8 +248,7 @@ final class ConfigRules {
         for (URI url : telemetry.metricsUrls()) {
             if (grpc.insecure() && ListenAddress.isSecured(url)) {
                 add(
-                        ValueType.quote(url.toString()),
-                        "http URLs, since the client port has no TLS files to share",
+                        "%s needs the certificate of the client port, which has no TLS. Use an http URL, or turn on TLS for clients.".formatted(ValueType.quote(url.toString())),
                         ConfigKeys.TELEMETRY_METRICS_URLS,
                         ConfigKeys.GRPC_INSECURE);
             }
@@ -290,16 +264,14 @@ final class ConfigRules {
         }
         if (!admin.identities().isEmpty()) {
             add(
-                    admin.identities() + " on a port without client certificates",
-                    "nothing, or a port with TLS that asks for client certificates",
+                    "the administrators %s cannot be identified, because the client port does not ask for client certificates. Turn on TLS with client certificates, or remove this setting.".formatted(admin.identities()),
                     ConfigKeys.ADMIN_IDENTITIES,
                     ConfigKeys.GRPC_INSECURE,
                     ConfigKeys.GRPC_CLIENT_CERTIFICATES);
         }
         if (!tenants.defaultTenantOpen()) {
             add(
-                    "false on a port without client certificates",
-                    "true, or a port with TLS that asks for client certificates",
+                    "cannot be false, because the client port does not ask for client certificates. Turn on TLS with client certificates, or set this to true.",
                     ConfigKeys.TENANTS_DEFAULT_OPEN,
                     ConfigKeys.GRPC_INSECURE,
                     ConfigKeys.GRPC_CLIENT_CERTIFICATES);
@@ -310,8 +282,7 @@ final class ConfigRules {
         for (ListenAddress bind : grpc.allBinds()) {
             if (bind.collidesWith(cluster.raftBind())) {
                 add(
-                        cluster.raftBind() + ", which collides with listeners.grpc.bind " + bind,
-                        "another port",
+                        "%s uses the same port as listeners.grpc.bind %s. Choose another port.".formatted(cluster.raftBind(), bind),
                         ConfigKeys.CLUSTER_RAFT_BIND,
                         ConfigKeys.GRPC_BIND,
                         ConfigKeys.GRPC_MORE_BINDS,
@@ -325,8 +296,7 @@ final class ConfigRules {
         for (ListenAddress bind : grpc.allBinds()) {
             if (metrics.collidesWith(bind)) {
                 add(
-                        metrics + ", which collides with listeners.grpc.bind " + bind,
-                        "another port",
+                        "%s uses the same port as listeners.grpc.bind %s. Choose another port.".formatted(metrics, bind),
                         ConfigKeys.TELEMETRY_METRICS_BIND,
                         ConfigKeys.GRPC_BIND,
                         ConfigKeys.GRPC_MORE_BINDS,
@@ -335,8 +305,7 @@ final class ConfigRules {
         }
         if (metrics.collidesWith(cluster.raftBind())) {
             add(
-                    metrics + ", which collides with cluster.raft_bind " + cluster.raftBind(),
-                    "another port",
+                    "%s uses the same port as cluster.raft_bind %s. Choose another port.".formatted(metrics, cluster.raftBind()),
                     ConfigKeys.TELEMETRY_METRICS_BIND,
                     ConfigKeys.CLUSTER_RAFT_BIND);
         }
@@ -346,11 +315,7 @@ final class ConfigRules {
         int quorum = storage.durability().quorumSize();
         if (quorum != cluster.majority()) {
             add(
-                    Integer.toString(quorum),
-                    cluster.majority()
-                            + ", the majority of the "
-                            + cluster.peers().size()
-                            + " voter(s) in cluster.peers (or leave the key out)",
+                    "invalid value %d: expected %d, the majority of the %d voter(s) in cluster.peers. Correct it, or remove this key.".formatted(quorum, cluster.majority(), cluster.peers().size()),
                     ConfigKeys.DURABILITY_QUORUM_SIZE,
                     ConfigKeys.CLUSTER_PEERS,
                     PlacementKeys.CLUSTER_JOIN);
@@ -363,13 +328,12 @@ final class ConfigRules {
         if (data.startsWith(wal) || wal.startsWith(data)) {
             String relation =
                     data.equals(wal)
-                            ? ", the same directory as paths.data_dir"
+                            ? " is the same directory as paths.data_dir"
                             : wal.startsWith(data)
-                                    ? ", which lies in paths.data_dir " + data
-                                    : ", which contains paths.data_dir " + data;
+                                    ? " is inside paths.data_dir " + data
+                                    : " contains paths.data_dir " + data;
             add(
-                    ValueType.quote(wal.toString()) + relation,
-                    "a directory of its own",
+                    ValueType.quote(wal.toString()) + relation + ". Use two separate directories, neither inside the other.",
                     ConfigKeys.PATHS_WAL_DIR,
                     ConfigKeys.PATHS_DATA_DIR);
         }
@@ -378,9 +342,7 @@ final class ConfigRules {
     private void leases(Tenants tenants) {
         if (tenants.leaseTtlDefault().compareTo(tenants.leaseTtlMax()) > 0) {
             add(
-                    Long.toString(tenants.leaseTtlDefault().toMillis()),
-                    "at most tenants.lease_ttl_max_ms, which is "
-                            + tenants.leaseTtlMax().toMillis(),
+                    "%d is too large: it must be at most tenants.lease_ttl_max_ms, which is %d".formatted(tenants.leaseTtlDefault().toMillis(), tenants.leaseTtlMax().toMillis()),
                     ConfigKeys.TENANTS_LEASE_TTL_DEFAULT,
                     ConfigKeys.TENANTS_LEASE_TTL_MAX);
         }
@@ -393,8 +355,7 @@ final class ConfigRules {
             String other = keyspaces.put(StandaloneManifest.keyspace(name), name);
             if (other != null) {
                 add(
-                        ValueType.quote(name),
-                        "another name: by chance this one makes the same keyspace as " + other,
+                        "the tenant name %s happens to hash to the same keyspace as tenant %s. Choose another name for the new tenant.".formatted(ValueType.quote(name), other),
                         TenantKeys.of(name, TenantKeys.IDENTITIES));
             }
             TenantConfig tenant = Objects.requireNonNull(tenants.tenants().get(name));
@@ -402,8 +363,7 @@ final class ConfigRules {
                 String holder = serverNames.putIfAbsent(serverName, name);
                 if (holder != null && !holder.equals(name)) {
                     add(
-                            ValueType.quote(serverName),
-                            "names that stand for no other tenant; this one stands for " + holder,
+                            "%s already selects tenant %s. A server name can belong to only one tenant.".formatted(ValueType.quote(serverName), holder),
                             TenantKeys.of(name, TenantKeys.SERVER_NAMES),
                             TenantKeys.of(holder, TenantKeys.SERVER_NAMES));
                 }
@@ -416,27 +376,20 @@ final class ConfigRules {
         long electionMax = raft.electionTimeoutMax().toMillis();
         if (electionMin >= electionMax) {
             add(
-                    Long.toString(electionMax),
-                    "more than raft.election_timeout_min_ms, which is " + electionMin,
+                    "%d is too small: it must be more than raft.election_timeout_min_ms, which is %d".formatted(electionMax, electionMin),
                     ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX,
                     ConfigKeys.RAFT_ELECTION_TIMEOUT_MIN);
         }
         long request = limits.requestTimeout().toMillis();
         if (request < 2 * electionMax) {
             add(
-                    Long.toString(request),
-                    "at least "
-                            + 2 * electionMax
-                            + ", twice raft.election_timeout_max_ms, so that a request outlives an"
-                            + " election",
+                    "%d is too small: it must be at least %d, twice raft.election_timeout_max_ms, so that a request can wait out an election".formatted(request, 2 * electionMax),
                     ConfigKeys.LIMITS_REQUEST_TIMEOUT,
                     ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX);
         }
         if (admin.drainTimeout().compareTo(admin.shutdownTimeout()) >= 0) {
             add(
-                    Long.toString(admin.drainTimeout().toMillis()),
-                    "less than admin.shutdown_timeout_ms, which is "
-                            + admin.shutdownTimeout().toMillis(),
+                    "%d is too large: it must be less than admin.shutdown_timeout_ms, which is %d".formatted(admin.drainTimeout().toMillis(), admin.shutdownTimeout().toMillis()),
                     ConfigKeys.ADMIN_DRAIN_TIMEOUT,
                     ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT);
         }

@@ -1,6 +1,7 @@
 package io.lattice.server.config;
 
 import io.lattice.server.backup.objects.Location;
+import io.lattice.server.time.Durations;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,11 +30,11 @@ final class Contradictions {
         search.requireUnset(
                 settings.getOrDefault(ConfigKeys.AUTH_TOKEN) != LatticeConfig.TokenKind.JWT,
                 List.of(ConfigKeys.AUTH_JWT_PRIVATE_KEY, ConfigKeys.AUTH_JWT_PUBLIC_KEY),
-                "nothing unless auth.token is \"jwt\"");
+                "has no effect unless auth.token is \"jwt\". Set auth.token to \"jwt\", or remove this key.");
         search.requireUnset(
                 !settings.has(ConfigKeys.TELEMETRY_AUDIT_LOG),
                 List.of(ConfigKeys.TELEMETRY_AUDIT_READS),
-                "false unless telemetry.audit_log_path is set");
+                "has no effect, because there is no audit log. Set telemetry.audit_log_path, or remove this key.");
         return search.found;
     }
 
@@ -44,7 +45,7 @@ final class Contradictions {
                     && UNEXPANDED.matcher(value.toString()).find()) {
                 found.add(
                         settings.problem(
-                                key, "a path without ~ and variables, which are not expanded"));
+                                key, "%s is used literally, because ~ and variables are not expanded. Write the full path.".formatted(settings.written(key))));
             }
         }
     }
@@ -55,18 +56,18 @@ final class Contradictions {
                 && settings.getOrDefault(BackupKeys.RETENTION)
                                 .compareTo(settings.getOrDefault(BackupKeys.INTERVAL))
                         < 0) {
-            found.add(settings.problem(BackupKeys.RETENTION, "at least backup.interval"));
+            found.add(settings.problem(BackupKeys.RETENTION, "%s is too short: it must be at least backup.interval, which is %s".formatted(Durations.format(settings.getOrDefault(BackupKeys.RETENTION)), Durations.format(settings.getOrDefault(BackupKeys.INTERVAL)))));
         }
         if (to instanceof Location.Bucket) {
             URI endpoint = settings.get(BackupKeys.S3_ENDPOINT);
             requireUnset(
                     endpoint != null && "http".equals(endpoint.getScheme()),
                     List.of(BackupKeys.S3_CA),
-                    "nothing unless backup.s3_endpoint begins with https://");
+                    "has no effect, because backup.s3_endpoint uses http://. Use an https:// endpoint, or remove this key.");
             requireUnset(
                     settings.has(BackupKeys.S3_CREDENTIALS),
                     List.of(BackupKeys.S3_INSTANCE_CREDENTIALS),
-                    "false if backup.s3_credentials_path is set");
+                    "has no effect, because backup.s3_credentials_path is set. Remove one of the two keys.");
             return;
         }
         BackupKeys.all().stream()
@@ -77,17 +78,16 @@ final class Contradictions {
                                 to == null
                                         ? settings.problem(
                                                 key,
-                                                "nothing unless backup.to names a bucket; there is no backup")
+                                                "has no effect: backup.to is not set, so there is no backup. Set backup.to to \"s3://bucket/prefix\", or remove this key.")
                                         : settings.problem(
                                                 BackupKeys.TO,
-                                                "\"s3://bucket/prefix\" together with %s; this is a folder on the node's own disk"
-                                                        .formatted(key.name()))));
+                                                "%s is a folder on the node's own disk, although %s is set. To back up to S3, write \"s3://bucket/prefix\".".formatted(settings.written(BackupKeys.TO), key.name()))));
     }
 
-    private void requireUnset(boolean ignored, List<ConfigKey<?>> keys, String allowed) {
+    private void requireUnset(boolean ignored, List<ConfigKey<?>> keys, String message) {
         keys.stream()
                 .filter(key -> ignored && isSet(key))
-                .forEach(key -> found.add(settings.problem(key, allowed)));
+                .forEach(key -> found.add(settings.problem(key, message)));
     }
 
     private boolean isSet(ConfigKey<?> key) {

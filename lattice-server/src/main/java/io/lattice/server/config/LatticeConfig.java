@@ -375,7 +375,7 @@ public record LatticeConfig(
             tenants.keySet().forEach(ConfigKeys.TENANTS_DEFAULT_TENANT::require);
             if (!tenants.containsKey(defaultTenant)) {
                 throw new IllegalArgumentException(
-                        "tenants: found no " + defaultTenant + ", which is the default tenant");
+                        "tenants: the default tenant " + defaultTenant + " is missing");
             }
         }
     }

@@ -51,14 +51,13 @@ record NamedTables(
                 settings.report(
                         place,
                         section,
-                        "the name " + ValueType.quote(name),
-                        "names of " + names.allowed());
+                        "invalid name %s: expected %s".formatted(ValueType.quote(name), names.expected()));
             } else if (value instanceof TomlTable table) {
                 found.accept(name);
                 settings.section(section + "." + name, place);
                 readTable(name, table, places);
             } else {
-                settings.report(place, section + "." + name, Settings.render(value), "a table");
+                settings.report(place, section + "." + name, ConfigLoader.notASection(section + "." + name, value));
             }
         }
     }
@@ -77,8 +76,7 @@ record NamedTables(
                 settings.report(
                         place,
                         dotted,
-                        "a key that does not exist",
-                        ConfigLoader.nearest(dotted, known.keySet()) + " (nearest name)");
+                        ConfigLoader.unknown("key", dotted, known.keySet()));
             }
         }
     }

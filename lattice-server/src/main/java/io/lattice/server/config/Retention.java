@@ -26,8 +26,7 @@ record Retention(@Nullable Long number, @Nullable Duration time) {
 
     static final ValueType<Retention> TYPE =
             new ValueType<>(
-                    "\"0\", a number of hours or revisions, or a time such as \"30m\" or"
-                            + " \"1h30m\", from 1 s to 8760 h",
+                    "\"0\", a number of hours or revisions, or a duration such as \"30m\" or \"1h30m\", from 1 s to 8760 h",
                     text -> text,
                     Retention::parse,
                     _ -> true);

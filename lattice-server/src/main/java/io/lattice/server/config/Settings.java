@@ -88,13 +88,13 @@ final class Settings {
         Raw given = raw.get(key.name());
         if (given == null) {
             if (key.required()) {
-                report(key, "nothing", key.type().allowed() + " (required)");
+                report(key, "this required key is missing. Set it to %s.".formatted(key.type().expected()));
             }
             return key.defaultValue();
         }
         T value = key.type().parser().apply(given.toml());
         if (value == null) {
-            report(key, render(given.toml()), key.type().allowed());
+            report(key, invalid(render(given.toml()), key.type().expected()));
             return key.defaultValue();
         }
         return value;
@@ -126,22 +126,28 @@ final class Settings {
     }
 
     /// Reports what is wrong with a key and marks the key as broken.
-    void report(ConfigKey<?> key, String found, String allowed) {
+    void report(ConfigKey<?> key, String message) {
         broken.add(key.name());
-        report(place(key), key.name(), found, allowed);
+        report(place(key), key.name(), message);
     }
 
-    void report(Place place, String key, String found, String allowed) {
-        located.add(new Located(place, new Problem(place.toString(), key, found, allowed)));
+    void report(Place place, String key, String message) {
+        located.add(new Located(place, new Problem(place.toString(), key, message)));
     }
 
     /// Describes a key that is set as a problem, without reporting it.
-    Problem problem(ConfigKey<?> key, String allowed) {
-        return new Problem(
-                place(key).toString(),
-                key.name(),
-                render(Objects.requireNonNull(raw.get(key.name())).toml()),
-                allowed);
+    Problem problem(ConfigKey<?> key, String message) {
+        return new Problem(place(key).toString(), key.name(), message);
+    }
+
+    /// Returns the value that was given for a key, as it is written in TOML.
+    String written(ConfigKey<?> key) {
+        return render(Objects.requireNonNull(raw.get(key.name())).toml());
+    }
+
+    /// Returns the message for a value that is malformed or out of range.
+    static String invalid(Object value, String expected) {
+        return "invalid value " + value + ": expected " + expected;
     }
 
     boolean isBroken(ConfigKey<?> key) {
@@ -173,7 +179,7 @@ final class Settings {
                     array.toList().stream()
                             .map(Settings::render)
                             .collect(Collectors.joining(", ", "[", "]"));
-            case TomlTable _ -> "a table";
+            case TomlTable _ -> "{...}";
             default -> toml.toString();
         };
     }

@@ -39,14 +39,11 @@ final class TlsAssembler {
         if (insecure && anyFile) {
             settings.report(
                     ConfigKeys.GRPC_INSECURE,
-                    "true together with TLS files",
-                    "either insecure = true or the three TLS files");
+                    "cannot be true while TLS files are set for the client port. Remove either insecure = true or the TLS files.");
         } else if (!insecure && !anyFile && !settings.isBroken(ConfigKeys.GRPC_INSECURE)) {
             settings.report(
                     ConfigKeys.GRPC_TLS_CHAIN,
-                    "no TLS files and no insecure = true",
-                    "tls_chain_path, tls_key_path and client_ca_path, or insecure = true to listen"
-                            + " without TLS");
+                    "the client port has no TLS files. Set tls_chain_path, tls_key_path and client_ca_path in [listeners.grpc], or set insecure = true there to listen without TLS.");
         }
         return files(
                 ConfigKeys.GRPC_TLS_CHAIN,
@@ -115,8 +112,7 @@ final class TlsAssembler {
         if (insecure && own != null) {
             settings.report(
                     ConfigKeys.CLUSTER_INSECURE,
-                    "true together with TLS files",
-                    "either insecure = true or the TLS files of cluster");
+                    "cannot be true while TLS files are set in [cluster]. Remove either insecure = true or those TLS files.");
         }
         if (insecure || own != null) {
             return insecure ? null : own;
@@ -130,8 +126,7 @@ final class TlsAssembler {
         if (!alone) {
             settings.report(
                     ConfigKeys.CLUSTER_TLS_CHAIN,
-                    "nothing, and no client_ca_path that the nodes could have in common",
-                    "tls_chain_path, tls_key_path and tls_ca_path of cluster, or insecure = true");
+                    "the nodes have no CA with which to verify each other, because neither [cluster] nor the client port has one. Set tls_chain_path, tls_key_path and tls_ca_path in [cluster], or set insecure = true there to run the Raft port without TLS.");
         }
         // No peer needs to connect, so the node trusts only its own certificate.
         return new TlsFiles(clients.chain(), clients.key(), clients.chain());
@@ -148,8 +143,7 @@ final class TlsAssembler {
         if (any && (port == null || port.ca() == null)) {
             settings.report(
                     ConfigKeys.CLUSTER_CALLER_CHAIN,
-                    "a certificate",
-                    "nothing unless the Raft port checks certificates");
+                    "can be set only if the Raft port uses TLS and checks certificates against a CA");
             return null;
         }
         TlsFiles own =
@@ -176,14 +170,14 @@ final class TlsAssembler {
                     .filter(problem -> problem.part() == TlsMaterial.Part.REVOKED)
                     .forEach(problem ->
                             settings.report(
-                                    ConfigKeys.CLUSTER_CRL, problem.found(), problem.allowed()));
+                                    ConfigKeys.CLUSTER_CRL, problem.message()));
         }
         return files;
     }
 
     private void refuseCa(ConfigKey<Path> ca, String reason) {
         if (settings.has(ca)) {
-            settings.report(ca, "a CA", "nothing if " + reason);
+            settings.report(ca, "a CA cannot be set if " + reason);
         }
     }
 
@@ -201,7 +195,7 @@ final class TlsAssembler {
                     .filter(key -> key != null && settings.has(key))
                     .forEach(key ->
                             settings.report(
-                                    key, "a value", "nothing unless certificates are checked"));
+                                    key, "can be set only if this port uses TLS and checks certificates against a CA"));
             return PeerRules.NONE;
         }
         return new PeerRules(
@@ -233,7 +227,7 @@ final class TlsAssembler {
             return null;
         }
         for (ConfigKey<Path> key : missing) {
-            settings.report(key, "nothing", "a path, since the other TLS files are given");
+            settings.report(key, "this path is missing. It is required because the other TLS files are set.");
         }
         Path chain = settings.getPath(chainKey);
         Path key = settings.getPath(keyKey);
@@ -251,7 +245,7 @@ final class TlsAssembler {
                                 case CA -> caKey == null ? chainKey : caKey;
                                 case REVOKED -> crlKey;
                             };
-                    settings.report(culprit, problem.found(), problem.allowed());
+                    settings.report(culprit, problem.message());
                 });
         return files;
     }

@@ -26,7 +26,7 @@ import org.tomlj.TomlParseResult;
 /// the environment and the command line are strings. They pass through `fromText` first, so that
 /// one parser serves all sources.
 ///
-/// @param allowed a description of the valid values, for messages
+/// @param expected a description of the valid values, for messages
 /// @param fromText converts a string to the TOML value that it represents; returns any other string
 ///     unchanged, for the parser to reject
 /// @param parser converts a TOML value; returns null if it has the wrong type or is invalid
@@ -34,7 +34,7 @@ import org.tomlj.TomlParseResult;
 /// @param range the valid values of a type that is written as an integer; null for other types
 /// @param <T> the type that the configuration records hold
 record ValueType<T>(
-        String allowed,
+        String expected,
         Function<String, Object> fromText,
         Function<Object, @Nullable T> parser,
         Predicate<T> accepts,
@@ -46,11 +46,11 @@ record ValueType<T>(
     record Range(long min, long max) {}
 
     ValueType(
-            String allowed,
+            String expected,
             Function<String, Object> fromText,
             Function<Object, @Nullable T> parser,
             Predicate<T> accepts) {
-        this(allowed, fromText, parser, accepts, null);
+        this(expected, fromText, parser, accepts, null);
     }
 
     static ValueType<Long> integer(long min, long max) {
@@ -97,12 +97,12 @@ record ValueType<T>(
     /// Returns the type of an enum whose constants are written in lower case.
     static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
         List<E> constants = List.of(type.getEnumConstants());
-        String allowed =
+        String expected =
                 constants.stream()
                         .map(constant -> quote(spelling(constant)))
-                        .collect(Collectors.joining(", "));
+                        .collect(Collectors.joining(", ", "one of ", ""));
         return string(
-                allowed,
+                expected,
                 text ->
                         constants.stream()
                                 .filter(constant -> spelling(constant).equals(text))
@@ -116,9 +116,9 @@ record ValueType<T>(
         return constant.toString().toLowerCase(Locale.ROOT);
     }
 
-    static ValueType<String> text(Pattern form, String allowed) {
+    static ValueType<String> text(Pattern form, String expected) {
         Predicate<String> matches = form.asMatchPredicate();
-        return string(allowed, text -> matches.test(text) ? text : null, matches);
+        return string(expected, text -> matches.test(text) ? text : null, matches);
     }
 
     static ValueType<HostPort> hostPort() {
@@ -137,13 +137,13 @@ record ValueType<T>(
     /// Returns the type of a TCP address or a Unix socket to listen on.
     static ValueType<ListenAddress> listenAddress() {
         return string(
-                bind().allowed() + ", or \"unix:path\"", ListenAddress::parse, Objects::nonNull);
+                bind().expected() + ", or \"unix:path\"", ListenAddress::parse, Objects::nonNull);
     }
 
     /// Returns the type of the URL of a listening port, which may be a Unix socket or have port 0.
     static ValueType<URI> listenUrl() {
         return string(
-                url().allowed() + ", or \"unix://path\" or \"unixs://path\"",
+                url().expected() + ", or \"unix://path\" or \"unixs://path\"",
                 ValueType::parseListenUrl,
                 Objects::nonNull);
     }
@@ -162,7 +162,7 @@ record ValueType<T>(
     /// Returns the type of a URL that may end with a slash, as etcdctl allows.
     static ValueType<URI> endpoint() {
         return string(
-                url().allowed(), text -> parseUrl(text.replaceFirst("/$", "")), Objects::nonNull);
+                url().expected(), text -> parseUrl(text.replaceFirst("/$", "")), Objects::nonNull);
     }
 
     static ValueType<LatticeConfig.Peer> peer(ValueType<String> nodeId) {
@@ -190,7 +190,7 @@ record ValueType<T>(
         Predicate<List<E>> accepts =
                 list -> list.size() <= MAX_LIST && list.stream().allMatch(element.accepts());
         return new ValueType<>(
-                "an array of at most " + MAX_LIST + " values " + element.allowed(),
+                "an array of at most " + MAX_LIST + " values, each " + element.expected(),
                 ValueType::arrayFromText,
                 toml -> {
                     if (!(toml instanceof TomlArray array)) {
@@ -213,7 +213,7 @@ record ValueType<T>(
     static <E> ValueType<List<E>> someOf(ValueType<E> element) {
         ValueType<List<E>> any = list(element);
         return new ValueType<>(
-                "an array of 1 to " + MAX_LIST + " values " + element.allowed(),
+                "an array of 1 to " + MAX_LIST + " values, each " + element.expected(),
                 any.fromText(),
                 toml -> {
                     List<E> values = any.parser().apply(toml);
@@ -225,7 +225,7 @@ record ValueType<T>(
     private static <S, T> ValueType<T> mapped(
             ValueType<S> source, Function<S, T> mapping, Predicate<T> accepts) {
         return new ValueType<>(
-                source.allowed(),
+                source.expected(),
                 source.fromText(),
                 toml -> {
                     S value = source.parser().apply(toml);
@@ -237,9 +237,9 @@ record ValueType<T>(
 
     /// Returns the type of a value that is written as a string.
     static <T> ValueType<T> string(
-            String allowed, Function<String, @Nullable T> parser, Predicate<T> accepts) {
+            String expected, Function<String, @Nullable T> parser, Predicate<T> accepts) {
         return new ValueType<>(
-                allowed,
+                expected,
                 text -> text,
                 toml -> toml instanceof String text ? parser.apply(text) : null,
                 accepts);

@@ -28,7 +28,7 @@ final class AuthOptions {
             settings.set("auth.bcrypt_cost", cost, "bcrypt-cost");
         } else {
             // As in etcd. The nearest valid cost could make a login take days.
-            notices.add("--bcrypt-cost: the default counts, not " + cost);
+            notices.add("--bcrypt-cost: %s is outside the range 4 to 31, so the default is used".formatted(cost));
         }
         settings.set(
                 "auth.certificate_users", options.isOn("client-cert-auth"), "client-cert-auth");
@@ -48,11 +48,11 @@ final class AuthOptions {
                 case "ttl" -> ttl(value);
                 case "" ->
                         throw OptionException.of(
-                                "--auth-token: found \"%s\"; allowed NAME=VALUE".formatted(part));
+                                "invalid option \"%s\" in --auth-token: expected NAME=VALUE".formatted(part));
                 default ->
                         // As in etcd.
                         notices.add(
-                                "--auth-token: %s has no effect; known are priv-key=, pub-key=, sign-method= and ttl="
+                                "--auth-token: the unknown option %s is ignored. The options are priv-key=, pub-key=, sign-method= and ttl=."
                                         .formatted(part));
             }
         }
@@ -62,14 +62,14 @@ final class AuthOptions {
         String nanos = ValueKind.DURATION.kept(ttl);
         if (nanos == null) {
             throw OptionException.of(
-                    "--auth-token: found ttl=%s; allowed a time such as 10m".formatted(ttl));
+                    "invalid value \"%s\" for ttl in --auth-token: expected a duration such as 10m".formatted(ttl));
         }
         // As in etcd, zero stands for the default.
         if (!nanos.equals("0")) {
             long given = Long.parseLong(nanos) / 1_000_000_000;
             long seconds = ConfigLoader.clamp("auth.token_ttl_seconds", given);
             if (seconds != given) {
-                notices.add("--auth-token: ttl=%ds counts, not %s".formatted(seconds, ttl));
+                notices.add("--auth-token: ttl=%s is outside the supported range, so %ds is used".formatted(ttl, seconds));
             }
             settings.set("auth.token_ttl_seconds", seconds, TOKEN);
         }

@@ -58,11 +58,11 @@ public final class DataFolder {
             DirectorySwap.finishInterrupted(folder);
             if (isOfEtcd(folder) && (isFlat(folder) || FileTrees.exists(store(folder)))) {
                 throw OptionException.of(
-                        "--data-dir: found files of etcd in %s and data of Lattice in %s; allowed one of them. Nothing was changed. To restore a snapshot, run etcdutl snapshot restore into an empty directory"
+                        "--data-dir contains both etcd's files, in %s, and Lattice's data, in %s, but may hold only one of them. Nothing was changed. To restore a snapshot, run etcdutl snapshot restore into an empty directory."
                                 .formatted(folder.resolve(MEMBER), store(folder)));
             }
         } catch (IOException | UncheckedIOException e) {
-            throw OptionException.of("--data-dir: %s cannot be used: %s".formatted(folder, e));
+            throw OptionException.of("cannot use --data-dir %s: %s".formatted(folder, e));
         }
         return folder;
     }
@@ -99,7 +99,7 @@ public final class DataFolder {
                             : EtcdDirectory.read(database(folder), own));
         } catch (IOException e) {
             throw OptionException.of(
-                    "--data-dir: etcd's data in %s cannot be taken over: %s. Nothing was changed"
+                    "--data-dir: cannot migrate etcd's data in %s, so nothing was changed: %s"
                             .formatted(folder, e.getMessage()));
         }
     }
@@ -147,7 +147,7 @@ public final class DataFolder {
             boolean isShared = FileTrees.isDirectory(beside) || EtcdDirectory.hasLog(given);
             return isShared && !given.startsWith(folder.resolve(MEMBER)) ? beside : given;
         } catch (IOException e) {
-            throw OptionException.of("--wal-dir: %s cannot be used: %s".formatted(given, e));
+            throw OptionException.of("cannot use --wal-dir %s: %s".formatted(given, e));
         }
     }
 

@@ -41,7 +41,7 @@ public final class DirectorySwap implements AutoCloseable {
         boolean locked = false;
         try {
             if (lock.tryLock() == null || !DataFolder.isOfEtcd(folder)) {
-                throw new IOException("another process is taking it over");
+                throw new IOException("another process is already migrating this directory");
             }
             discard();
             locked = true;
@@ -61,7 +61,7 @@ public final class DirectorySwap implements AutoCloseable {
                     || (FileTrees.exists(part)
                             && !Files.getFileStore(part).equals(Files.getFileStore(folder)))) {
                 throw new IOException(
-                        "found a link or a mount at %s; allowed a plain directory. Put the volume at --data-dir itself, or give a separate volume for the log as --wal-dir"
+                        "%s is a symbolic link or a mount point, but an in-place migration needs a plain directory there. Mount the volume at --data-dir itself, or pass a separate volume for the log as --wal-dir."
                                 .formatted(part));
             }
         }

@@ -19,10 +19,10 @@ public sealed interface EtcdCommandLine {
             """
             Usage:
               etcd [options]          runs a member, as etcd 3.7.3 does
-              etcd --config-file FILE the same with options in a YAML file, and no others
+              etcd --config-file FILE runs a member with only the options in a YAML file
               etcd --version
-              etcd --help             all options, and what they do here
-            An option NAME is also taken from the variable ETCD_NAME.\
+              etcd --help             lists all options, and what they do in Lattice
+            Each option can also be set by an environment variable, such as ETCD_DATA_DIR for --data-dir.\
             """;
 
     /// A request to print the help text, which lists all options.
@@ -89,7 +89,7 @@ public sealed interface EtcdCommandLine {
             }
         } else {
             if (!options.names().equals(Set.of("config-file"))) {
-                notices.add("--config-file: other options are ignored, found " + options.names());
+                notices.add("--config-file is set, so all other options on the command line are ignored. The command line has: " + options.names());
             }
             options = new GivenOptions();
             notices.addAll(OptionFile.read(workingDirectory.resolve(file), options));

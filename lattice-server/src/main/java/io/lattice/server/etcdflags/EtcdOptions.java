@@ -1,5 +1,6 @@
 package io.lattice.server.etcdflags;
 
+import io.lattice.server.config.NameDistance;
 import io.lattice.server.etcdflags.EtcdOption.Effect;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +28,19 @@ final class EtcdOptions {
     /// Returns the options of today's etcd, in the order of its help text.
     static Collection<EtcdOption> current() {
         return CURRENT.values();
+    }
+
+    /// Returns the end of a message that suggests another option for an unknown name, or an empty
+    /// string if none is near.
+    ///
+    /// @param prefix what precedes a name where it was written, such as `--`
+    static String suggestion(String prefix, String name) {
+        return NameDistance.suggestion(
+                prefix + name,
+                CURRENT.keySet().stream()
+                        .filter(known -> !known.equals(name))
+                        .map(known -> prefix + known)
+                        .toList());
     }
 
     private static Map<String, EtcdOption> withFormer() {

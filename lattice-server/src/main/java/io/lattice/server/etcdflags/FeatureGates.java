@@ -1,5 +1,6 @@
 package io.lattice.server.etcdflags;
 
+import io.lattice.server.config.NameDistance;
 import java.util.List;
 import java.util.Set;
 
@@ -34,12 +35,11 @@ record FeatureGates(boolean checksAtStart) {
             String value = ValueKind.BOOLEAN.kept(gate.substring(equals + 1).strip());
             if (!KNOWN.contains(name)) {
                 throw OptionException.of(
-                        "--feature-gates: found %s; allowed %s"
-                                .formatted(name, KNOWN.stream().sorted().toList()));
+                        "--feature-gates: unknown feature gate \"%s\" (the gates are %s)%s".formatted(name, String.join(", ", KNOWN.stream().sorted().toList()), NameDistance.suggestion(name, KNOWN)));
             }
             if (equals < 0 || value == null) {
                 throw OptionException.of(
-                        "--feature-gates: found %s; allowed %s=true or %s=false"
+                        "invalid value \"%s\" for --feature-gates: expected %s=true or %s=false"
                                 .formatted(gate, name, name));
             }
             if (name.equals(CHECKS_AT_START)) {

@@ -20,19 +20,19 @@ final class GivenOptions {
         String value = text.indexOf('\0') < 0 ? option.kind().kept(text) : null;
         if (value == null) {
             throw OptionException.ofUsage(
-                    "invalid value \"%s\" for %s: allowed %s"
-                            .formatted(text.replace("\0", "\\0"), source, allowed(option.kind())));
+                    "invalid value \"%s\" for %s: expected %s"
+                            .formatted(text.replace("\0", "\\0"), source, expected(option.kind())));
         }
         given.put(option.name(), value);
     }
 
-    private static String allowed(ValueKind kind) {
+    private static String expected(ValueKind kind) {
         return switch (kind) {
-            case TEXT, FORGOTTEN -> "any text without a zero character";
+            case TEXT, FORGOTTEN -> "text without a NUL character";
             case BOOLEAN -> "true or false";
             case INTEGER -> "an integer";
-            case COUNT -> "an integer from 0 on";
-            case DURATION -> "a time such as 500ms or 1h30m";
+            case COUNT -> "an integer of 0 or more";
+            case DURATION -> "a duration such as 500ms or 1h30m";
         };
     }
 

@@ -131,7 +131,7 @@ final class MemberOptions {
         MemberUrl own = members.get(name);
         if (members.size() == 1 && own != null && own.address().isWildcard()) {
             notices.add(
-                    "--initial-advertise-peer-urls: nobody can call %s, so members that join later are told another address"
+                    "--initial-advertise-peer-urls: other members cannot connect to the wildcard address %s, so another address is advertised to members that join later"
                             .formatted(own));
             return;
         }
@@ -153,7 +153,7 @@ final class MemberOptions {
             }
         }
         throw OptionException.of(
-                "--initial-advertise-peer-urls: found %s; allowed what --initial-cluster has for %s: %s"
+                "--initial-advertise-peer-urls %s does not match the URL of member %s in --initial-cluster %s. Use the same URL in both options."
                         .formatted(
                                 options.text("initial-advertise-peer-urls"),
                                 options.text("name"),
@@ -166,7 +166,7 @@ final class MemberOptions {
         Map<String, MemberUrl> listed = listed();
         if (restored && !known.isEmpty() && !known.containsKey(name)) {
             throw OptionException.of(
-                    "--name: found %s; allowed one of those that the data were restored for: %s"
+                    "--name %s is not one of the members that this data directory was restored for: %s"
                             .formatted(options.text("name"), String.join(", ", known.keySet())));
         }
         boolean fits = !restored && listed.containsKey(name);
@@ -174,7 +174,7 @@ final class MemberOptions {
             return listed;
         }
         notices.add(
-                "--initial-cluster isn't used: this member has data of a cluster of %s"
+                "--initial-cluster is ignored, because this member already has data of a cluster with the members %s"
                         .formatted(String.join(", ", known.keySet())));
         return Map.of();
     }
@@ -192,11 +192,11 @@ final class MemberOptions {
         for (Entry entry : entries) {
             if (!entry.url().equals(chosen.get(entry.nodeId()))) {
                 notices.add(
-                        "--initial-cluster: %s isn't used, one URL will do"
+                        "--initial-cluster: %s is ignored, because Lattice uses only one peer URL for each member"
                                 .formatted(entry.text()));
             } else if (chosen.size() > 1 && !entry.url().isFixedPort()) {
                 throw OptionException.of(
-                        "--initial-cluster: found %s; allowed http or https with a port from 1 on, since there are several members"
+                        "invalid entry \"%s\" in --initial-cluster: in a cluster of several members, each needs an http or https URL with a port other than 0"
                                 .formatted(entry.text()));
             } else {
                 members.put(entry.nodeId(), MemberUrl.of(entry.url()));
@@ -214,7 +214,7 @@ final class MemberOptions {
             int equals = member.indexOf('=');
             if (equals <= 0) {
                 throw OptionException.of(
-                        "--initial-cluster: found %s; allowed NAME=URL".formatted(member));
+                        "invalid entry \"%s\" in --initial-cluster: expected NAME=URL".formatted(member));
             }
             entries.add(
                     new Entry(
@@ -233,7 +233,7 @@ final class MemberOptions {
         }
         if (options.has("initial-cluster-token")) {
             notices.add(
-                    "--initial-cluster-token: %s isn't used, this member's data are of the cluster %s"
+                    "--initial-cluster-token %s is ignored, because this member already has data of the cluster %s"
                             .formatted(given, kept.token()));
         }
         return kept.token();

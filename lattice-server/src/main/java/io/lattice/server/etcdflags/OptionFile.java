@@ -1,6 +1,7 @@
 package io.lattice.server.etcdflags;
 
 import io.lattice.raft.files.TextFiles;
+import io.lattice.server.backup.objects.FileFailures;
 import java.io.IOException;
 import java.io.StringReader;
 import java.math.BigDecimal;
@@ -79,8 +80,7 @@ final class OptionFile {
             text = TextFiles.read(path, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw OptionException.of(
-                    "--config-file: found %s, which can't be read (%s); allowed a YAML file in UTF-8"
-                            .formatted(path, e));
+                    "cannot read --config-file %s as UTF-8 text: %s".formatted(path, FileFailures.reason(e)));
         }
         try {
             Node document = documentWithTabs(text);
@@ -91,7 +91,7 @@ final class OptionFile {
         } catch (YAMLException e) {
             refuseOddSpace(text);
             throw OptionException.of(
-                    "%s: found what is no YAML: %s".formatted(path, e.getMessage()));
+                    "%s is not valid YAML: %s".formatted(path, e.getMessage()));
         }
     }
 
@@ -102,7 +102,7 @@ final class OptionFile {
         if (first.find() && isMapping(text.replaceAll(ODD_SPACE, " "))) {
             int space = text.charAt(first.end() - 1);
             throw OptionException.of(
-                    "%s:%d: found the character U+%04X (%s) in column %d; allowed a plain space"
+                    "%s:%d: invalid character U+%04X (%s) in column %d. Replace it with a plain space."
                             .formatted(
                                     path,
                                     text.substring(0, first.end()).lines().count(),
@@ -148,7 +148,7 @@ final class OptionFile {
             return entries;
         }
         if (!(node instanceof MappingNode mapping)) {
-            throw refusal(what, node, "lines NAME: VALUE");
+            throw refusal(what, node, "lines of the form NAME: VALUE");
         }
         for (NodeTuple entry : mapping.getValue()) {
             if (entry.getKeyNode() instanceof ScalarNode key) {
@@ -159,11 +159,13 @@ final class OptionFile {
         return entries;
     }
 
-    private OptionException refusal(String what, Node found, String allowed) {
+    private OptionException refusal(String what, Node value, String expected) {
         String shown =
-                found instanceof ScalarNode scalar ? scalar.getValue() : "a " + found.getNodeId();
+                value instanceof ScalarNode scalar
+                        ? '"' + scalar.getValue() + '"'
+                        : "(a YAML " + value.getNodeId() + ")";
         return OptionException.of(
-                "%s: found %s for %s; allowed %s".formatted(path, shown, what, allowed));
+                "%s: invalid value %s for %s: expected %s".formatted(path, shown, what, expected));
     }
 
     private void take(Map<String, Node> file) throws OptionException {
@@ -187,7 +189,7 @@ final class OptionFile {
                 take(name, names.getOrDefault(name, prefix + name), entry.getValue());
             } else if (!text(name, entry.getValue(), ValueKind.TEXT).isEmpty()) {
                 throw OptionException.of(
-                        "%s: found allowed-cn for clients; allowed allowed-hostname"
+                        "%s: allowed-cn is not supported in client-transport-security. Use allowed-hostname to restrict client certificates."
                                 .formatted(path));
             }
         }
@@ -209,7 +211,7 @@ final class OptionFile {
         }
         if (option == null) {
             // etcd ignores unknown keys too.
-            notices.add("%s: %s is no option of etcd's: ignored".formatted(path, written));
+            notices.add("%s: the unknown option \"%s\" is ignored%s".formatted(path, written, EtcdOptions.suggestion("", written)));
         } else if (option.kind() != ValueKind.FORGOTTEN) {
             String text = text(written, value, option.kind());
             // Without quotes, the default of the option "proxy" is a boolean in YAML.

@@ -71,7 +71,7 @@ final class OptionSettings {
         long value = ConfigLoader.clamp(key, given);
         if (value != given) {
             String unit = time ? "ms" : "";
-            notices.add("--%s: %d%s counts, not %d%s".formatted(option, value, unit, given, unit));
+            notices.add("--%s: %d%s is outside the supported range, so %d%s is used".formatted(option, given, unit, value, unit));
         }
         set(key, value, option);
     }
@@ -114,11 +114,7 @@ final class OptionSettings {
                     e.problems().stream()
                             .map(problem ->
                                     inOptions(
-                                            "%s: found %s; allowed %s"
-                                                    .formatted(
-                                                            problem.key(),
-                                                            problem.found(),
-                                                            problem.allowed())))
+                                            problem.key() + ": " + problem.message()))
                             .collect(Collectors.joining("\n")));
         }
     }

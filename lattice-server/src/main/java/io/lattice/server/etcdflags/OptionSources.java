@@ -1,5 +1,6 @@
 package io.lattice.server.etcdflags;
 
+import io.lattice.server.config.NameDistance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +23,7 @@ final class OptionSources {
         while (!left.isEmpty()) {
             String argument = left.removeFirst();
             if (!argument.startsWith("-") || argument.equals("-")) {
-                throw OptionException.of("found %s; allowed options only".formatted(argument));
+                throw unexpected(argument);
             }
             if (argument.equals("--")) {
                 readArgumentsOnly(left);
@@ -39,7 +40,7 @@ final class OptionSources {
                 return true;
             }
             if (option == null) {
-                throw OptionException.ofUsage("flag provided but not defined: -" + name);
+                throw OptionException.ofUsage("flag provided but not defined: -" + name + EtcdOptions.suggestion("--", name));
             }
             String value;
             if (equals >= 0) {
@@ -58,9 +59,26 @@ final class OptionSources {
 
     private static void readArgumentsOnly(List<String> arguments) throws OptionException {
         if (!arguments.isEmpty()) {
-            throw OptionException.of(
-                    "found %s; allowed options only".formatted(arguments.getFirst()));
+            throw unexpected(arguments.getFirst());
         }
+    }
+
+    private static OptionException unexpected(String argument) {
+        return OptionException.of(
+                "unexpected argument \"%s\": only options are accepted, such as --name=VALUE"
+                        .formatted(argument));
+    }
+
+    /// Suggests a variable for a mistyped one. The common prefix does not count as similarity, or
+    /// Kubernetes' `ETCD_PORT` would be taken for `ETCD_CORS`.
+    private static String suggestion(String variable) {
+        String name =
+                variable.substring(PREFIX.length()).replace('_', '-').toLowerCase(Locale.ROOT);
+        return EtcdOptions.suggestion("", name).isEmpty()
+                ? ""
+                : NameDistance.suggestion(
+                        variable,
+                        EtcdOptions.current().stream().map(known -> variable(known.name())).toList());
     }
 
     /// Reads variables such as `ETCD_NAME` for the options that are not on the command line.
@@ -75,7 +93,7 @@ final class OptionSources {
         // Container images use this variable to state which version they contain.
         String version = left.remove(variable("version"));
         if (version != null && !version.isEmpty()) {
-            notices.add("%s=%s sets no option: ignored".formatted(variable("version"), version));
+            notices.add("the environment variable %s=%s is ignored, because it does not set an option".formatted(variable("version"), version));
         }
         for (EtcdOption option : EtcdOptions.byName().values()) {
             String variable = variable(option.name());
@@ -85,7 +103,7 @@ final class OptionSources {
             }
             if (options.names().contains(option.name())) {
                 throw OptionException.of(
-                        "found both %s and --%s; allowed one of them"
+                        "the environment variable %s and the option --%s cannot be used together. Unset the variable, or remove the option."
                                 .formatted(variable, option.name()));
             }
             if (!value.isEmpty()) {
@@ -94,7 +112,7 @@ final class OptionSources {
         }
         left.keySet()
                 .forEach(variable ->
-                        notices.add("unrecognized environment variable " + variable + ": ignored"));
+                        notices.add("unrecognized environment variable " + variable + ": ignored" + suggestion(variable)));
         return notices;
     }
 

@@ -54,7 +54,7 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
             }
             return new OwnCertificate(files, made, folder);
         } catch (IOException e) {
-            throw OptionException.of("no certificate can be made in %s: %s".formatted(folder, e));
+            throw OptionException.of("cannot create a self-signed certificate in %s: %s".formatted(folder, e));
         }
     }
 
@@ -87,7 +87,7 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
         } catch (DirectoryNotEmptyException e) {
             // Something else has put files into the directory, so it stays.
         } catch (IOException e) {
-            throw OptionException.of("%s can't be removed: %s".formatted(folder, e));
+            throw OptionException.of("cannot remove %s: %s".formatted(folder, e));
         }
     }
 }

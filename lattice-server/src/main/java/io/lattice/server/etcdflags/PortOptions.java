@@ -109,7 +109,7 @@ final class PortOptions {
         } else {
             settings.set("listeners.grpc.insecure", true, CLIENTS);
             unused(
-                    "--listen-client-urls are http",
+                    "--listen-client-urls has no https URL",
                     "cert-file",
                     "client-cert-auth",
                     "client-cert-allowed-hostname",
@@ -123,7 +123,7 @@ final class PortOptions {
             ownCertificate("listeners.grpc", "client", "auto-tls", listens);
             settings.set("listeners.grpc.client_certificates", "none", "auto-tls");
             unused(
-                    "--auto-tls asks clients for no certificate",
+                    "--auto-tls does not ask clients for a certificate",
                     "client-cert-auth",
                     "trusted-ca-file",
                     "client-cert-allowed-hostname",
@@ -139,7 +139,7 @@ final class PortOptions {
         } else {
             settings.set("listeners.grpc.client_certificates", "none", "client-cert-auth");
             unused(
-                    "clients are asked for no certificate without --trusted-ca-file",
+                    "clients are not asked for a certificate without --trusted-ca-file",
                     "client-cert-allowed-hostname",
                     "client-crl-file");
         }
@@ -174,11 +174,11 @@ final class PortOptions {
         }
         if (listens.size() < given.size()) {
             notices.add(
-                    "--listen-peer-urls: the Unix sockets are not opened, since members talk over TCP");
+                    "--listen-peer-urls: the Unix sockets are ignored, because Lattice members communicate only over TCP");
         }
         if (listens.stream().map(PortUrl::secured).distinct().count() > 1) {
             throw OptionException.of(
-                    "--listen-peer-urls: found %s; allowed URLs of one kind, http or https"
+                    "--listen-peer-urls %s mixes http and https. Use the same scheme for all peer URLs."
                             .formatted(options.text(PEERS)));
         }
         settings.set("cluster.raft_bind", listens.getFirst().address(), PEERS);
@@ -188,7 +188,7 @@ final class PortOptions {
             settings.set("cluster.insecure", true, PEERS);
             if (!canDialWithTls(members)) {
                 unused(
-                        "--listen-peer-urls are http",
+                        "--listen-peer-urls has no https URL",
                         "peer-cert-file",
                         "peer-cert-allowed-cn",
                         "peer-cert-allowed-hostname",
@@ -204,7 +204,7 @@ final class PortOptions {
     private void requireAlone(InitialMembers members) throws OptionException {
         if (members.members().size() > 1) {
             throw OptionException.of(
-                    "--listen-peer-urls: found %s; allowed http or https with a port from 1 on, since there are several members"
+                    "invalid value \"%s\" for --listen-peer-urls: a cluster of several members needs an http or https URL with a port other than 0"
                             .formatted(options.text(PEERS)));
         }
         if (members.members().values().stream().allMatch(url -> url.address().isWildcard())) {
@@ -217,7 +217,7 @@ final class PortOptions {
     /// listens on TCP, so the port is put on loopback and admits only the member's own certificate.
     private void closedRaftPort() throws OptionException {
         notices.add(
-                "--listen-peer-urls: the Unix sockets are not opened, and no other member can join this one");
+                "--listen-peer-urls has only Unix sockets, which Lattice does not use for peers, so no other member can join this one");
         settings.set("cluster.raft_bind", new HostPort("127.0.0.1", HostPort.ANY_PORT), PEERS);
         ownCertificate("cluster", "alone", PEERS, List.of());
         settings.set("cluster.tls_ca_path", ownCertificates.getLast().files().chain(), PEERS);
@@ -280,13 +280,13 @@ final class PortOptions {
         if (!options.list("cipher-suites").isEmpty() && suites.isEmpty()) {
             if (highest.equals("1.2")) {
                 throw OptionException.of(
-                        "--cipher-suites: found %s with --tls-max-version=TLS1.2; allowed one of %s, too"
+                        "--cipher-suites %s has no suite that Lattice accepts for TLS 1.2, and --tls-max-version=TLS1.2 rules out TLS 1.3. Add one of these suites: %s."
                                 .formatted(
                                         options.text("cipher-suites"),
                                         String.join(", ", CipherSuites.SOUND)));
             }
             notices.add(
-                    "--cipher-suites: no suite of TLS 1.2 is left, so only TLS 1.3 is accepted");
+                    "--cipher-suites has no suite that Lattice accepts for TLS 1.2, so clients and peers must use TLS 1.3");
             lowest = "1.3";
         }
         settings.set("listeners.grpc.min_tls_version", lowest, "tls-min-version");
@@ -302,8 +302,7 @@ final class PortOptions {
             case "TLS1.3" -> "1.3";
             default ->
                     throw OptionException.of(
-                            "--%s: found %s; allowed TLS1.2 or TLS1.3"
-                                    .formatted(option, options.text(option)));
+                            "invalid value \"%s\" for --%s: expected TLS1.2 or TLS1.3".formatted(options.text(option), option));
         };
     }
 
@@ -316,7 +315,7 @@ final class PortOptions {
             if (CipherSuites.SOUND.contains(suite)) {
                 suites.add(suite);
             } else if (WEAK_SUITE.matcher(suite).matches()) {
-                notices.add("--cipher-suites: %s is left out, since it is weak".formatted(suite));
+                notices.add("--cipher-suites: %s is ignored, because it has known weaknesses".formatted(suite));
             } else if (!SUITE_OF_TLS_1_3.matcher(suite).matches()) {
                 suites.add(suite);
             }
@@ -330,13 +329,13 @@ final class PortOptions {
                 .filter(options::isUnusual)
                 .forEach(name ->
                         notices.add(
-                                "--%s is not used, as in etcd, since %s".formatted(name, reason)));
+                                "--%s is ignored, as in etcd, because %s".formatted(name, reason)));
     }
 
     private void file(String key, String option, String reason) throws OptionException {
         if (!options.has(option)) {
             throw OptionException.of(
-                    "--%s: found nothing; allowed a file, because of --%s=%s"
+                    "--%s is required with --%s=%s"
                             .formatted(option, reason, options.text(reason)));
         }
         settings.set(key, options.text(option), option);

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /// A URL from an etcd option: a TCP port or a Unix socket that a member listens on or advertises.
 record PortUrl(boolean secured, ListenAddress address) {
     private static final String ALLOWED =
-            "http://HOST:PORT, https://HOST:PORT, or unix://PATH or unixs://PATH with at most %d bytes"
+            "http://HOST:PORT, https://HOST:PORT, or unix://PATH or unixs://PATH with a path of at most %d bytes"
                     .formatted(SocketFile.PATH_BYTES_MAX);
 
     /// Matches the scheme and the place. etcd ignores a user, a query and a fragment.
@@ -39,7 +39,7 @@ record PortUrl(boolean secured, ListenAddress address) {
                 return new PortUrl(scheme.endsWith("s"), address);
             }
         }
-        throw OptionException.of("--%s: found %s; allowed %s".formatted(option, text, ALLOWED));
+        throw OptionException.of("invalid URL \"%s\" for --%s: expected %s".formatted(text, option, ALLOWED));
     }
 
     /// Decodes the percent escapes of a path. A path with a malformed escape is taken literally.
@@ -57,7 +57,7 @@ record PortUrl(boolean secured, ListenAddress address) {
         }
         if (urls.isEmpty() && options.has(option)) {
             throw OptionException.of(
-                    "--%s: found %s; allowed %s".formatted(option, options.text(option), ALLOWED));
+                    "invalid value \"%s\" for --%s: expected %s".formatted(options.text(option), option, ALLOWED));
         }
         return urls.stream().distinct().toList();
     }
@@ -71,8 +71,7 @@ record PortUrl(boolean secured, ListenAddress address) {
                     && !host.contains(":")
                     && !host.matches("[0-9.]+")) {
                 throw OptionException.of(
-                        "--%s: found %s; allowed an IP address or localhost to listen on"
-                                .formatted(option, url.uri()));
+                        "invalid URL \"%s\" for --%s: expected an IP address or localhost to listen on, not a host name".formatted(url.uri(), option));
             }
         }
         return urls;

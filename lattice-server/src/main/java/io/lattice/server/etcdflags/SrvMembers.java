@@ -38,14 +38,14 @@ record SrvMembers(Map<String, MemberUrl> members) {
                                     secured ? "-ssl" : "", suffix, options.text("discovery-srv"));
             try {
                 SrvRecords.of(name).forEach(place -> urls.add(new MemberUrl(secured, place)));
-                tried.add("no SRV records for " + name);
+                tried.add("there are no SRV records for " + name);
             } catch (NamingException e) {
-                tried.add("that DNS doesn't answer for %s (%s)".formatted(name, e.getMessage()));
+                tried.add("the DNS lookup of %s failed (%s)".formatted(name, e.getMessage()));
             }
         }
         if (urls.isEmpty()) {
             throw OptionException.of(
-                    "--discovery-srv: found %s; allowed one record for each member"
+                    "--discovery-srv found no members: %s. Each member needs an SRV record in DNS."
                             .formatted(String.join(", ", tried)));
         }
         return urls;
@@ -68,7 +68,7 @@ record SrvMembers(Map<String, MemberUrl> members) {
             }
         }
         throw OptionException.of(
-                "--discovery-srv: found %s; allowed each member once, with http or https"
+                "--discovery-srv: the SRV records list a member more than once: %s. Give each member one record, for either http or https."
                         .formatted(sorted));
     }
 
@@ -84,7 +84,7 @@ record SrvMembers(Map<String, MemberUrl> members) {
                 .map(Map.Entry::getKey)
                 .orElseThrow(() ->
                         OptionException.of(
-                                "--initial-advertise-peer-urls: found %s; allowed one of those that the SRV records name: %s"
+                                "--initial-advertise-peer-urls %s is not among the members in the SRV records: %s. Correct the URL, or add a record for this member."
                                         .formatted(url, members.values())));
     }
 }

@@ -117,15 +117,15 @@ final class Translation {
                 case SAME, RENAMED -> {}
                 case NONE ->
                         notices.add(
-                                "--%s has no effect here: %s".formatted(name, option.meaning()));
+                                "--%s has no effect in Lattice: %s".formatted(name, option.meaning()));
                 case REFUSED -> {
                     if (kept.owner().isEmpty()) {
                         throw OptionException.of(
-                                "--%s: found %s; allowed nothing: %s"
+                                "--%s=%s is not supported: %s. Remove the option."
                                         .formatted(name, options.text(name), option.meaning()));
                     }
                     notices.add(
-                            "--%s is not used, as in etcd, since this member has data"
+                            "--%s is ignored, as in etcd, because this member already has data"
                                     .formatted(name));
                 }
             }
@@ -143,7 +143,7 @@ final class Translation {
         long election = options.number("election-timeout");
         if (heartbeat < 1 || election / 5 < heartbeat || election > 50_000) {
             throw OptionException.of(
-                    "--election-timeout: found %d with --heartbeat-interval %d; allowed five times as much or more, up to 50000"
+                    "--election-timeout %d and --heartbeat-interval %d are not valid together. The election timeout must be at least 5 times the heartbeat interval and at most 50000 ms, and the interval at least 1 ms."
                             .formatted(election, heartbeat));
         }
         // In etcd a lease lasts at least one and a half election timeouts.
@@ -177,7 +177,7 @@ final class Translation {
     private void limits() throws OptionException {
         if (options.number("max-learners") < 1 && kept.owner().isEmpty()) {
             throw OptionException.of(
-                    "--max-learners: found %s; allowed 1 or more, since a cluster always admits one learner"
+                    "invalid value \"%s\" for --max-learners: expected 1 or more, because Lattice always admits one learner"
                             .formatted(options.text("max-learners")));
         }
         settings.setClamped("limits.request_bytes", "max-request-bytes");
@@ -206,19 +206,18 @@ final class Translation {
         String nanos = ValueKind.DURATION.kept(plain ? given + (revisions ? "ns" : "h") : given);
         if (nanos == null) {
             throw OptionException.of(
-                    "--%s: found %s; allowed a number of hours or revisions, or a time such as 30m"
-                            .formatted(RETENTION, given));
+                    "invalid value \"%s\" for --%s: expected a number of hours or revisions, or a duration such as 30m".formatted(given, RETENTION));
         }
         long amount = Long.parseLong(nanos);
         String kept = revisions || amount == 0 ? nanos : Math.max(1_000, amount / 1_000_000) + "ms";
         if (amount < 0 || !ConfigLoader.allows("tenants.auto_compaction_retention", kept)) {
             notices.add(
-                    "--%s: all history is kept, since %s is out of range"
+                    "--%s: %s is outside the supported range, so automatic compaction is off and all history is kept"
                             .formatted(RETENTION, given));
             return "0";
         }
         if (!revisions && amount > 0 && amount < 1_000_000_000) {
-            notices.add("--%s: 1s counts, not %s".formatted(RETENTION, given));
+            notices.add("--%s: %s is below the minimum, so 1s is used".formatted(RETENTION, given));
         }
         return kept;
     }
@@ -236,7 +235,7 @@ final class Translation {
         String format = options.text("log-format");
         if (!format.equals("json") && !format.equals("console")) {
             throw OptionException.of(
-                    "--log-format: found %s; allowed json or console".formatted(format));
+                    "invalid value \"%s\" for --log-format: expected json or console".formatted(format));
         }
         settings.set("telemetry.json_logs", format.equals("json"), "log-format");
         List<String> outputs = options.list("log-outputs");

@@ -77,9 +77,9 @@ class ConfigLoaderTest extends ConfigFixture {
         assertThat(failure(() -> load(joins + THREE_PEERS)))
                 .hasMessageContaining("together with cluster.peers");
         assertThat(failure(() -> load(joins + CLUSTOR)))
-                .hasMessageContaining("the manifest places the nodes");
+                .hasMessageContaining("manifest places the nodes");
         assertThat(failure(() -> load(joins.replace("h1:", "0.0.0.0:"))))
-                .hasMessageContaining("addresses that this node can dial");
+                .hasMessageContaining("contains a wildcard address");
     }
 
     @Test
@@ -156,14 +156,11 @@ class ConfigLoaderTest extends ConfigFixture {
                 .map(ConfigException.Problem::toString)
                 .contains(
                         file
-                                + ":5: limits.txn_ops: found 0; allowed an integer from 1 to"
-                                + " 100000",
+                                + ":5: limits.txn_ops: invalid value 0: expected an integer from 1 to 100000",
                         file
-                                + ":2: raft.election_timeout_min_ms: found \"soon\"; allowed an"
-                                + " integer from 50 to 60000",
+                                + ":2: raft.election_timeout_min_ms: invalid value \"soon\": expected an integer from 50 to 60000",
                         file
-                                + ":3: raft.segment_size: found a key that does not exist; allowed"
-                                + " raft.segment_size_bytes (nearest name)");
+                                + ":3: raft.segment_size: unknown key. Did you mean \"raft.segment_size_bytes\"?");
     }
 
     @ParameterizedTest
@@ -172,9 +169,10 @@ class ConfigLoaderTest extends ConfigFixture {
             quoteCharacter = '`',
             textBlock =
                     """
-                    raft.election_timeout_min = 1        | raft.election_timeout_min    | raft.election_timeout_min_ms (nearest name)
-                    telemetry.loglevel = "info"          | telemetry.loglevel           | telemetry.log_level (nearest name)
-                    listener.grpc.bind = "a:1"           | listener                     | listeners (nearest name)
+                    raft.election_timeout_min = 1        | raft.election_timeout_min    | Did you mean "raft.election_timeout_min_ms"?
+                    telemetry.loglevel = "info"          | telemetry.loglevel           | Did you mean "telemetry.log_level"?
+                    listener.grpc.bind = "a:1"           | listener                     | unknown section. Did you mean "listeners"?
+                    colour.of.the.day = 1                | colour                       | unknown section. Remove it
                     limits = 3                           | limits                       | a table
                     [[raft]]                             | raft                         | a table
                     listeners.grpc.bind = 2379           | listeners.grpc.bind          | "host:port"
@@ -200,14 +198,14 @@ class ConfigLoaderTest extends ConfigFixture {
                     limits.request_timeout_ms = 1        | limits.request_timeout_ms    | from 100
                     durability.fsync_policy = "never"    | durability.fsync_policy      | "always"
                     """)
-    void refusesSingleKeys(String line, String key, String allowed) throws Exception {
+    void refusesSingleKeys(String line, String key, String message) throws Exception {
         ConfigException e = failure(() -> load(MINIMAL + line + "\n"));
 
         assertThat(e.problems()).hasSize(1);
         ConfigException.Problem problem = e.problems().getFirst();
         assertThat(problem.place()).isEqualTo(directory.resolve("lattice.toml") + ":4");
         assertThat(problem.key()).isEqualTo(key);
-        assertThat(problem.allowed()).contains(allowed);
+        assertThat(problem.message()).contains(message);
     }
 
     @ParameterizedTest
@@ -216,13 +214,13 @@ class ConfigLoaderTest extends ConfigFixture {
             quoteCharacter = '`',
             textBlock =
                     """
-                    control_plane.mode = "clustor"       | control_plane.endpoints      | at least one if control_plane.mode is "clustor"
-                    control_plane = {mode = "clustor", endpoints = ["https://cp:2379"]} | control_plane.endpoints | https endpoints together with tls_chain_path
+                    control_plane.mode = "clustor"       | control_plane.endpoints      | at least one endpoint is required if control_plane.mode is "clustor"
+                    control_plane = {mode = "clustor", endpoints = ["https://cp:2379"]} | control_plane.endpoints | no TLS files for it. Set tls_chain_path
                     durability.quorum_size = 2           | durability.quorum_size       | 1, the majority of the 1 voter(s)
-                    cluster.peers = ["n2=h2:2380"]       | cluster.peers                | an entry for cluster.node_id n1
-                    cluster.peers = ["n1=h:1", "n1=h:2"] | cluster.peers                | each node id once
-                    cluster.peers = ["n1=h:1", "n2=h:1"] | cluster.peers                | each address once
-                    cluster.peers = ["n1=h:1", "n2=0.0.0.0:1"] | cluster.peers          | addresses that the other nodes can dial
+                    cluster.peers = ["n2=h2:2380"]       | cluster.peers                | this node, whose cluster.node_id is n1
+                    cluster.peers = ["n1=h:1", "n1=h:2"] | cluster.peers                | the node ID n1 is listed more than once
+                    cluster.peers = ["n1=h:1", "n2=h:1"] | cluster.peers                | the address h:1 is listed more than once
+                    cluster.peers = ["n1=h:1", "n2=0.0.0.0:1"] | cluster.peers          | 0.0.0.0:1 is a wildcard address
                     listeners.grpc.plain_binds = ["127.0.0.1:1"] | listeners.grpc.plain_binds | listeners.grpc.more_binds
                     listeners.grpc.bind = "0.0.0.0:2380" | cluster.raft_bind            | another port
                     telemetry.metrics_bind = "0.0.0.0:2380" | telemetry.metrics_bind    | another port
@@ -232,12 +230,12 @@ class ConfigLoaderTest extends ConfigFixture {
                     raft.election_timeout_max_ms = 3501  | limits.request_timeout_ms    | at least 7002
                     admin.drain_timeout_ms = 20000       | admin.drain_timeout_ms       | less than admin.shutdown_timeout_ms
                     """)
-    void refusesContradictions(String line, String key, String allowed) throws Exception {
+    void refusesContradictions(String line, String key, String message) throws Exception {
         ConfigException e = failure(() -> load(MINIMAL + line + "\n"));
 
         assertThat(e.problems()).as(e.getMessage()).hasSize(1);
         assertThat(e.problems().getFirst().key()).isEqualTo(key);
-        assertThat(e.problems().getFirst().allowed()).contains(allowed);
+        assertThat(e.problems().getFirst().message()).contains(message);
     }
 
     @Test
@@ -247,8 +245,7 @@ class ConfigLoaderTest extends ConfigFixture {
 
         assertThat(e)
                 .hasMessageContaining(
-                        ":5: durability.quorum_size: found 3; allowed 2, the majority of the 3"
-                                + " voter(s) in cluster.peers");
+                        ":5: durability.quorum_size: invalid value 3: expected 2, the majority of the 3 voter(s) in cluster.peers");
     }
 
     @Test
@@ -256,14 +253,14 @@ class ConfigLoaderTest extends ConfigFixture {
         ConfigException e =
                 failure(() -> load(MINIMAL + THREE_PEERS + "cluster.raft_address = \"h9:1\"\n"));
 
-        assertThat(e).hasMessageContaining("cluster.raft_address: found h9:1; allowed h1:2380");
+        assertThat(e).hasMessageContaining("cluster.raft_address: h9:1 differs from h1:2380");
     }
 
     @ParameterizedTest
     @CsvSource({
         "d, d, the same directory",
-        "d, d/wal, which lies in paths.data_dir",
-        "w/d, w, which contains paths.data_dir",
+        "d, d/wal, is inside paths.data_dir",
+        "w/d, w, contains paths.data_dir",
         "d, ./x/../d, the same directory"
     })
     void refusesDirectoriesInEachOther(String data, String wal, String found) throws Exception {
@@ -305,8 +302,7 @@ class ConfigLoaderTest extends ConfigFixture {
                 .isInstanceOf(ConfigException.class)
                 .hasMessage(
                         missing
-                                + ": file: found no such file; allowed a readable TOML file in"
-                                + " UTF-8");
+                                + ": file: the configuration file does not exist");
     }
 
     @Test
@@ -318,9 +314,7 @@ class ConfigLoaderTest extends ConfigFixture {
 
         assertThat(e)
                 .hasMessage(
-                        "environment LATTICE_RAFT_SEGMENT_SIZE: LATTICE_RAFT_SEGMENT_SIZE: found a"
-                                + " variable of a key that does not exist; allowed"
-                                + " LATTICE_RAFT_SEGMENT_SIZE_BYTES (nearest name)");
+                        "environment LATTICE_RAFT_SEGMENT_SIZE: LATTICE_RAFT_SEGMENT_SIZE: unknown variable. Did you mean \"LATTICE_RAFT_SEGMENT_SIZE_BYTES\"?");
     }
 
     @Test
@@ -389,7 +383,7 @@ class ConfigLoaderTest extends ConfigFixture {
                 .extracting(ConfigException.Problem::key)
                 .containsExactlyInAnyOrder(
                         "cluster.peers", "cluster.raft_address", "tenants.tenant.acme.*");
-        assertThat(e.getMessage()).contains("the manifest places the nodes");
+        assertThat(e.getMessage()).contains("manifest places the nodes");
     }
 
     @Test
@@ -398,14 +392,14 @@ class ConfigLoaderTest extends ConfigFixture {
         String jwt = MINIMAL + "[auth]\ntoken = \"jwt\"\n";
 
         assertThat(failure(() -> load(jwt)).getMessage())
-                .contains("auth.jwt_private_key_path: found neither a private nor a public key")
-                .contains("allowed keys for auth.jwt_sign_method = \"RS256\"");
+                .contains("auth.jwt_private_key_path: cannot load the JWT keys")
+                .contains("auth.jwt_sign_method \"RS256\": neither a private nor a public key is set");
         assertThat(failure(() -> load(jwt + "jwt_private_key_path = \"jwt.key\"\n")).getMessage())
-                .contains("auth.jwt_private_key_path: found no private key in it");
+                .contains("auth.jwt_private_key_path: cannot load the JWT keys for auth.jwt_sign_method \"RS256\": the file contains no private key");
         assertThat(failure(() -> load(jwt + "jwt_sign_method = \"none\"\n")).getMessage())
-                .contains("auth.jwt_sign_method: found \"none\"; allowed HS256, HS384");
+                .contains("auth.jwt_sign_method: invalid value \"none\": expected one of HS256, HS384");
         assertThat(failure(() -> load(MINIMAL + "auth.bcrypt_cost = 3\n")).getMessage())
-                .contains("auth.bcrypt_cost: found 3; allowed an integer from 4 to 31");
+                .contains("auth.bcrypt_cost: invalid value 3: expected an integer from 4 to 31");
         assertThat(
                         load(jwt
                                         + "jwt_sign_method = \"HS256\"\n"
@@ -421,7 +415,7 @@ class ConfigLoaderTest extends ConfigFixture {
 
         assertThatThrownBy(() -> new LatticeConfig.Batching(1, 1, Duration.ZERO, 1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("batching.max_batch_bytes: found 1");
+                .hasMessageContaining("batching.max_batch_bytes: invalid value 1:");
         assertThatThrownBy(() ->
                         new LatticeConfig(
                                 valid.controlPlane(),
@@ -440,6 +434,6 @@ class ConfigLoaderTest extends ConfigFixture {
                                 valid.tuning(),
                                 List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("durability.quorum_size: found 7");
+                .hasMessageContaining("durability.quorum_size: invalid value 7:");
     }
 }

@@ -26,7 +26,7 @@ class KeyringConfigTest extends ConfigFixture {
         assertThat(failure(() -> load(KEYRING)).problems())
                 .singleElement()
                 .asString()
-                .contains("encryption.keyring_path", "allowed a file that can be read");
+                .contains("encryption.keyring_path", "cannot read \"");
     }
 
     @Test
@@ -35,7 +35,7 @@ class KeyringConfigTest extends ConfigFixture {
 
         assertThat(failure(() -> load(KEYRING)))
                 .hasMessageContaining(
-                        "encryption.keyring_path: found other text on line 2 in \"" + file)
+                        "encryption.keyring_path: \"" + file + "\" is not a valid keyring: line 2 is not")
                 .hasMessageNotContaining("secret");
     }
 

@@ -39,12 +39,12 @@ class SourceKeysTest {
                                 "[sources.Big]\n[sources.b]\n[sources.a]\nendpoints = ['http://a:1']\ntls_chain_path = 'c'\nuser = 'u'\npassword = 'p'",
                                 Map.of("LATTICE_SOURCES_C_ENDPOINT", "x")))
                 .hasMessageContainingAll(
-                        "the name \"Big\"",
+                        "invalid name \"Big\"",
                         "sources.b.endpoints",
                         "https URLs",
                         "sources.a.tls_key_path",
                         "because sources.a.user is set",
-                        "sources.a.password_path (nearest name)",
+                        "Did you mean \"sources.a.password_path\"?",
                         "LATTICE_SOURCES_C_ENDPOINTS");
     }
 }

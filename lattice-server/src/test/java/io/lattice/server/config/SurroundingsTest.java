@@ -54,7 +54,7 @@ class SurroundingsTest {
         Files.write(file, "# Prüfung".getBytes(StandardCharsets.ISO_8859_1));
 
         assertThatThrownBy(() -> ConfigLoader.load(file, Map.of(), Map.of()))
-                .hasMessageContaining("found a file that is not UTF-8");
+                .hasMessageContaining("is not valid UTF-8");
     }
 
     @ParameterizedTest
@@ -91,7 +91,7 @@ class SurroundingsTest {
     void variablesThatNoServiceHasAreRefused(String variable, String value) {
         assertThatThrownBy(() -> load(PLAIN, Map.of(variable, value)))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining(variable + ": found a variable of a key that does not exist");
+                .hasMessageContaining(variable + ": unknown variable");
     }
 
     /// Not every machine has an address that others reach.

@@ -94,13 +94,12 @@ class TenantConfigTest extends ConfigFixture {
                                         """));
 
         assertThat(e.getMessage())
-                .contains("tenants.tenant: found the name \"no spaces\"")
+                .contains("tenants.tenant: invalid name \"no spaces\"")
                 .contains(
-                        "tenants.tenant.a.identitys: found a key that does not exist; allowed"
-                                + " tenants.tenant.a.identities (nearest name)")
-                .contains("tenants.tenant.a.lease_ttl_max_ms: found minimum, default and maximum")
-                .contains("tenants.tenant.b.server_names: found \"shared.test\"")
-                .contains("tenants.tenant.b.qps_limit: found -1");
+                        "tenants.tenant.a.identitys: unknown key. Did you mean \"tenants.tenant.a.identities\"?")
+                .contains("tenants.tenant.a.lease_ttl_max_ms: the lease TTLs must be in ascending order")
+                .contains("tenants.tenant.b.server_names: \"shared.test\" already selects tenant a")
+                .contains("tenants.tenant.b.qps_limit: invalid value -1");
         assertThat(e.problems()).hasSize(5);
     }
 }

@@ -46,7 +46,7 @@ class TlsSettingsTest extends ConfigFixture {
     @Test
     void nodesNeedACaInCommonOrHaveToSayThatTheyHaveNone() throws Exception {
         assertThat(refusal(toml(PEERS, listener("none", false))))
-                .contains("cluster.tls_chain_path: found nothing, and no client_ca_path");
+                .contains("cluster.tls_chain_path: the nodes have no CA");
 
         String own = "peer_certificates = \"any\"\n" + ownFiles(false);
         assertThat(load(toml(PEERS + own, listener("none", false))).cluster().tls().ca()).isNull();
@@ -58,13 +58,13 @@ class TlsSettingsTest extends ConfigFixture {
         String listener =
                 listener("required", true) + "client_crl_path = \"%s\"\n".formatted(revoked);
         assertThat(refusal(toml("", listener)))
-                .contains("listeners.grpc.client_crl_path: found \"" + revoked);
+                .contains("listeners.grpc.client_crl_path: cannot read \"" + revoked);
         assertThat(
                         refusal(
                                 toml(
                                         "crl_path = \"%s\"\n".formatted(revoked),
                                         listener("required", true))))
-                .contains("cluster.crl_path: found \"" + revoked);
+                .contains("cluster.crl_path: cannot read \"" + revoked);
 
         Files.writeString(revoked, RevocationLists.pem(RevocationLists.with(files)));
         assertThat(load(toml("", listener)).cluster().tls().peers().revoked()).isEqualTo(revoked);
@@ -73,15 +73,15 @@ class TlsSettingsTest extends ConfigFixture {
     @Test
     void whatExcludesEachOtherIsRefused() {
         assertThat(refusal(toml("", listener("none", true))))
-                .contains("listeners.grpc.client_ca_path: found a CA; allowed nothing");
+                .contains("listeners.grpc.client_ca_path: a CA cannot be set");
         assertThat(refusal(toml("insecure = true\n" + ownFiles(true), listener("none", false))))
-                .contains("cluster.insecure: found true together with TLS files");
+                .contains("cluster.insecure: cannot be true while TLS files are set");
         assertThat(
                         refusal(
                                 toml(
                                         "peer_certificates = \"any\"\n" + ownFiles(true),
                                         listener("none", false))))
-                .contains("cluster.tls_ca_path: found a CA; allowed nothing");
+                .contains("cluster.tls_ca_path: a CA cannot be set");
     }
 
     private String refusal(String toml) {

@@ -112,7 +112,7 @@ class EtcdCommandLineTest {
         assertThat(config.limits().watchProgressInterval()).isEqualTo(Duration.ofSeconds(5));
         assertThat(start.notices())
                 .containsExactly(
-                        "--peer-client-cert-auth has no effect here: peers always need a certificate if their URLs are https");
+                        "--peer-client-cert-auth has no effect in Lattice: peers always need a certificate if their URLs are https");
     }
 
     @Test
@@ -173,7 +173,7 @@ class EtcdCommandLineTest {
         assertThat(start.config().cluster().peers())
                 .singleElement()
                 .satisfies(peer -> assertThat(peer.raftAddress().isWildcard()).isFalse());
-        assertThat(start.notices()).anyMatch(notice -> notice.contains("nobody can call"));
+        assertThat(start.notices()).anyMatch(notice -> notice.contains("cannot connect to the wildcard address"));
     }
 
     @Test
@@ -212,7 +212,7 @@ class EtcdCommandLineTest {
 
         assertThat(start.config().limits().requestBytes()).isEqualTo(32 << 20);
         assertThat(start.notices())
-                .containsExactly("--max-request-bytes: 33554432 counts, not 67108864");
+                .containsExactly("--max-request-bytes: 67108864 is outside the supported range, so 33554432 is used");
     }
 
     @Test
@@ -278,7 +278,7 @@ class EtcdCommandLineTest {
         EtcdCommandLine.Start start = start("--auth-token=simple,key=a");
 
         assertThat(start.notices())
-                .anyMatch(notice -> notice.startsWith("--auth-token: key=a has no effect"));
+                .anyMatch(notice -> notice.startsWith("--auth-token: the unknown option key=a is ignored"));
         assertThat(start.config().auth().certificateUsers()).isFalse();
     }
 
@@ -317,7 +317,7 @@ class EtcdCommandLineTest {
                         start ->
                                 assertThat(start.notices())
                                         .containsExactly(
-                                                "ETCD_VERSION=v3.5.9 sets no option: ignored"));
+                                                "the environment variable ETCD_VERSION=v3.5.9 is ignored, because it does not set an option"));
     }
 
     @Test
@@ -353,12 +353,23 @@ class EtcdCommandLineTest {
     }
 
     @Test
+    void aMistypedVariableGetsASuggestion() throws OptionException {
+        var start =
+                (EtcdCommandLine.Start)
+                        EtcdCommandLine.read(List.of(), Map.of("ETCD_DATADIR", "d"), directory);
+
+        assertThat(start.notices())
+                .containsExactly(
+                        "unrecognized environment variable ETCD_DATADIR: ignored. Did you mean \"ETCD_DATA_DIR\"?");
+    }
+
+    @Test
     void anOptionThatStandsInBothIsRefused() {
         assertThatThrownBy(() ->
                         EtcdCommandLine.read(
                                 List.of("--name=m1"), Map.of("ETCD_NAME", "m1"), directory))
                 .isInstanceOf(OptionException.class)
-                .hasMessage("found both ETCD_NAME and --name; allowed one of them");
+                .hasMessage("the environment variable ETCD_NAME and the option --name cannot be used together. Unset the variable, or remove the option.");
     }
 
     @Test
@@ -405,7 +416,7 @@ class EtcdCommandLineTest {
         assertThat(start.notices())
                 .satisfiesExactly(
                         ignored -> assertThat(ignored).contains("other options", "name"),
-                        unknown -> assertThat(unknown).contains("colour is no option of etcd's"));
+                        unknown -> assertThat(unknown).contains("the unknown option \"colour\" is ignored"));
     }
 
     @ParameterizedTest
@@ -435,7 +446,7 @@ class EtcdCommandLineTest {
         assertThatThrownBy(() -> start("--config-file=etcd.yml"))
                 .isInstanceOf(OptionException.class)
                 .hasMessageEndingWith(
-                        "etcd.yml:2: found the character U+00A0 (no-break space) in column 6; allowed a plain space");
+                        "etcd.yml:2: invalid character U+00A0 (no-break space) in column 6. Replace it with a plain space.");
     }
 
     /// What Go's package `flag` says, on which scripts may rely.
@@ -443,13 +454,13 @@ class EtcdCommandLineTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--nmae=x | flag provided but not defined: -nmae",
+                "--nmae=x | flag provided but not defined: -nmae. Did you mean \"--name\"?",
                 "--name | flag needs an argument: -name",
                 "---name=x | bad flag syntax: ---name=x",
                 "--=x | bad flag syntax: --=x",
-                "--pre-vote=maybe | invalid value \"maybe\" for flag -pre-vote: allowed true or false",
-                "-max-txn-ops=-1 | invalid value \"-1\" for flag -max-txn-ops: allowed an integer from 0 on",
-                "--corrupt-check-time=5 | invalid value \"5\" for flag -corrupt-check-time: allowed a time such as 500ms or 1h30m",
+                "--pre-vote=maybe | invalid value \"maybe\" for flag -pre-vote: expected true or false",
+                "-max-txn-ops=-1 | invalid value \"-1\" for flag -max-txn-ops: expected an integer of 0 or more",
+                "--corrupt-check-time=5 | invalid value \"5\" for flag -corrupt-check-time: expected a duration such as 500ms or 1h30m",
             })
     void aCommandLineThatCannotBeReadIsWrongUsage(String argument, String message) {
         assertThatThrownBy(() -> start(argument))
@@ -462,26 +473,26 @@ class EtcdCommandLineTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "start | found start; allowed options only",
-                "--auto-compaction-retention=x | --auto-compaction-retention: found x; allowed a number",
-                "--initial-cluster=default=unix://a:1,b=unix://b:1 | found default=unix://a:1; allowed http or https",
-                "--proxy=on | --proxy: found on; allowed nothing",
+                "start | unexpected argument \"start\": only options",
+                "--auto-compaction-retention=x | invalid value \"x\" for --auto-compaction-retention: expected a number",
+                "--initial-cluster=default=unix://a:1,b=unix://b:1 | invalid entry \"default=unix://a:1\" in --initial-cluster: in a cluster of several members",
+                "--proxy=on | --proxy=on is not supported",
                 "--listen-client-urls=http://0.0.0.0:1 | --advertise-client-urls is required",
-                "--listen-peer-urls=ftp://h:1 | --listen-peer-urls: found ftp://h:1; allowed http://HOST:PORT",
-                "--initial-advertise-peer-urls=, | --initial-advertise-peer-urls: found ,; allowed http://HOST:PORT",
-                "--listen-peer-urls=http://host:1 | allowed an IP address or localhost to listen on",
-                "--listen-peer-urls=https://127.0.0.1:1 | --peer-cert-file: found nothing; allowed a file",
-                "--listen-metrics-urls=https://127.0.0.1:1 | --listen-metrics-urls: found \"https://127.0.0.1:1\"; allowed http URLs",
-                "--initial-cluster=m1=http://h:1 | --initial-cluster: found [m1=http://h:1] without this node",
-                "--initial-cluster=m1 | --initial-cluster: found m1; allowed NAME=URL",
-                "--initial-cluster-state=old | --initial-cluster-state: found \"old\"; allowed \"new\", \"existing\"",
-                "--heartbeat-interval=300 | found 1000 with --heartbeat-interval 300; allowed five times as much",
-                "--auto-compaction-mode=never | --auto-compaction-mode: found \"never\"",
-                "--feature-gates=Speed=true | --feature-gates: found Speed",
-                "--feature-gates=AllBeta | --feature-gates: found AllBeta; allowed AllBeta=true",
-                "--log-format=xml | --log-format: found xml; allowed json or console",
-                "--log-level=loud | --log-level: found \"loud\"",
-                "--discovery-token=x | --discovery-token: found x; allowed nothing",
+                "--listen-peer-urls=ftp://h:1 | invalid URL \"ftp://h:1\" for --listen-peer-urls: expected http://HOST:PORT",
+                "--initial-advertise-peer-urls=, | invalid value \",\" for --initial-advertise-peer-urls: expected http://HOST:PORT",
+                "--listen-peer-urls=http://host:1 | expected an IP address or localhost to listen on",
+                "--listen-peer-urls=https://127.0.0.1:1 | --peer-cert-file is required with --listen-peer-urls=https://127.0.0.1:1",
+                "--listen-metrics-urls=https://127.0.0.1:1 | --listen-metrics-urls: \"https://127.0.0.1:1\" needs the certificate of the client port",
+                "--initial-cluster=m1=http://h:1 | --initial-cluster: [m1=http://h:1] does not include this node, whose --name is default",
+                "--initial-cluster=m1 | invalid entry \"m1\" in --initial-cluster: expected NAME=URL",
+                "--initial-cluster-state=old | --initial-cluster-state: invalid value \"old\": expected one of \"new\", \"existing\"",
+                "--heartbeat-interval=300 | --election-timeout 1000 and --heartbeat-interval 300 are not valid together",
+                "--auto-compaction-mode=never | --auto-compaction-mode: invalid value \"never\"",
+                "--feature-gates=Speed=true | --feature-gates: unknown feature gate \"Speed\"",
+                "--feature-gates=AllBeta | invalid value \"AllBeta\" for --feature-gates: expected AllBeta=true",
+                "--log-format=xml | invalid value \"xml\" for --log-format: expected json or console",
+                "--log-level=loud | --log-level: invalid value \"loud\"",
+                "--discovery-token=x | --discovery-token=x is not supported",
             })
     void whatNoMemberCanBeStartedWithIsNamedAsItWasGiven(String argument, String message) {
         assertThatThrownBy(() -> start(argument))
@@ -505,7 +516,7 @@ class EtcdCommandLineTest {
         assertThat(start(with(arguments, suites)).config().grpc().tlsProtocols())
                 .containsExactly("TLSv1.3");
         assertThatThrownBy(() -> start(with(arguments, "--cipher-suites=ROT13")))
-                .hasMessageContaining("--cipher-suites: found");
+                .hasMessageContaining("--cipher-suites: invalid value");
         String sound = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
         EtcdCommandLine.Start start =
                 start(
@@ -519,7 +530,7 @@ class EtcdCommandLineTest {
                 .containsExactly("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256", sound);
         assertThat(start.notices())
                 .containsExactly(
-                        "--cipher-suites: TLS_RSA_WITH_AES_256_GCM_SHA384 is left out, since it is weak");
+                        "--cipher-suites: TLS_RSA_WITH_AES_256_GCM_SHA384 is ignored, because it has known weaknesses");
     }
 
     /// As in examples for containers.

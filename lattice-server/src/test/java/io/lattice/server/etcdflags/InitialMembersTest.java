@@ -65,8 +65,8 @@ class InitialMembersTest {
         assertThat(cluster.name()).isEqualTo("first");
         assertThat(cluster.peers()).hasToString("[m1=http://127.0.0.1:1, m2=http://127.0.0.1:2]");
         assertThat(start.notices())
-                .anyMatch(notice -> notice.startsWith("--initial-cluster isn't used"))
-                .anyMatch(notice -> notice.startsWith("--initial-cluster-token: other isn't used"));
+                .anyMatch(notice -> notice.startsWith("--initial-cluster is ignored"))
+                .anyMatch(notice -> notice.startsWith("--initial-cluster-token other is ignored"));
     }
 
     @Test
@@ -132,7 +132,7 @@ class InitialMembersTest {
 
         LatticeConfig.Cluster first = start(options).config().cluster();
         assertThatThrownBy(() -> start("--data-dir=m1.etcd", "--name=m3"))
-                .hasMessageContaining("--name: found m3; allowed one of those");
+                .hasMessageContaining("--name m3 is not one of the members");
         // It dies before its cluster is there.
         InitialMembers.takeRestored(directory.resolve("m1.etcd"));
         Path data = directory.resolve("m1.etcd/member/data");
@@ -163,6 +163,6 @@ class InitialMembersTest {
 
         assertThatThrownBy(() ->
                         start("--data-dir=m.etcd", "--name=m1", "--initial-cluster-state=existing"))
-                .hasMessageContaining("\"existing\" without other nodes");
+                .hasMessageContaining("\"existing\" cluster, because --initial-cluster lists no other nodes");
     }
 }

@@ -64,20 +64,20 @@ public final class Keyring {
             } else if (activeId == null) {
                 activeId = activeLine.group(1);
             } else {
-                throw new KeyringException(source, "a second active key on line " + number, "one");
+                throw new KeyringException(source, "line %d names a second active key. Keep only one \"active\" line.".formatted(number));
             }
         }
         if (keys.isEmpty()) {
             throw new KeyringException(
-                    source, "no key", "a keyring that `lattice keyring add` has made");
+                    source, "it contains no key. Use a keyring that `lattice keyring add` has created.");
         }
         if (activeId == null) {
             throw new KeyringException(
-                    source, "no active key", "a whole keyring, which ends with \"active ID\"");
+                    source, "it names no active key, and may be truncated. A complete keyring ends with the line \"active ID\".");
         }
         Key named = keys.get(activeId);
         if (named == null) {
-            throw new KeyringException(source, "the unknown active key " + activeId, oneOf(keys));
+            throw new KeyringException(source, "the active key %s is not among its keys (%s)".formatted(activeId, listed(keys)));
         }
         this.active = named;
     }
@@ -86,7 +86,7 @@ public final class Keyring {
     static Keyring parse(KeyringSource source, byte[] content) throws KeyringException {
         if (content.length > BYTES_MAX) {
             throw new KeyringException(
-                    source, "more than " + BYTES_MAX + " bytes", "at most that many");
+                    source, "it has more than %d bytes, which is too large for a keyring".formatted(BYTES_MAX));
         }
         String text;
         try {
@@ -125,14 +125,12 @@ public final class Keyring {
         if (!format.matches()) {
             throw new KeyringException(
                     source,
-                    "other text on line " + number,
-                    "a keyring, which begins with \"" + FIRST_LINE + "\"");
+                    "line %d is not \"%s\", which every keyring begins with".formatted(number, FIRST_LINE));
         }
         if (!format.group(1).equals(FORMAT)) {
             throw new KeyringException(
                     source,
-                    "format " + format.group(1),
-                    "format " + FORMAT + " in this version of Lattice");
+                    "it has format %s, but this version of Lattice reads only format %s".formatted(format.group(1), FORMAT));
         }
     }
 
@@ -142,14 +140,12 @@ public final class Keyring {
         if (!line.matches()) {
             throw new KeyringException(
                     source,
-                    "other text on line " + number,
-                    "\"key ID SECRET\" or \"active ID\", with %d hexadecimal digits as ID and %d as SECRET"
-                            .formatted(2 * Key.ID_BYTES, 2 * Key.BYTES));
+                    "line %d is malformed: expected \"key ID SECRET\" or \"active ID\", with %d hexadecimal digits as ID and %d as SECRET".formatted(number, 2 * Key.ID_BYTES, 2 * Key.BYTES));
         }
         Key key = Key.ofHex(line.group(2));
         if (!key.id().equals(line.group(1))) {
             throw new KeyringException(
-                    source, "a damaged key on line " + number, "a secret that matches its id");
+                    source, "the key on line %d is damaged: its secret does not match its ID. Restore the keyring from a copy.".formatted(number));
         }
         return key;
     }
@@ -158,8 +154,8 @@ public final class Keyring {
         return "key " + key.id() + " " + key.secretHex();
     }
 
-    private static String oneOf(Map<String, Key> keys) {
-        return "one of " + String.join(", ", keys.keySet());
+    private static String listed(Map<String, Key> keys) {
+        return String.join(", ", keys.keySet());
     }
 
     /// Returns the ids of all keys. A key that was added later comes later.
@@ -180,7 +176,7 @@ public final class Keyring {
         if (!keys.containsKey(id)) {
             // Any other text may be a secret that was pasted by mistake.
             throw new KeyringException(
-                    source, id.matches(ID) ? "no key " + id : "no key with that id", oneOf(keys));
+                    source, "there is no key %s. The keyring has these keys: %s.".formatted(id.matches(ID) ? id : "with that ID", listed(keys)));
         }
         return id;
     }
@@ -209,8 +205,7 @@ public final class Keyring {
         if (known.equals(activeId())) {
             throw new KeyringException(
                     source,
-                    "the active key " + known,
-                    "a key that `lattice encryption use` has replaced");
+                    "key %s is the active key, and cannot be removed. First make another key active with `lattice encryption use`.".formatted(known));
         }
         List<String> edited = new ArrayList<>(lines);
         edited.removeIf(line -> words(line).startsWith("key " + known));

@@ -7,22 +7,15 @@ public final class KeyringException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    private final String found;
-    private final String allowed;
+    private final String problem;
 
-    KeyringException(KeyringSource source, String found, String allowed) {
-        super("%s: found %s; allowed %s".formatted(source, found, allowed));
-        this.found = found;
-        this.allowed = allowed;
+    KeyringException(KeyringSource source, String problem) {
+        super(source + ": " + problem);
+        this.problem = problem;
     }
 
-    /// Describes what is wrong, without quoting the keyring.
-    public String found() {
-        return found;
-    }
-
-    /// Describes what would be valid.
-    public String allowed() {
-        return allowed;
+    /// Describes what is wrong, without naming or quoting the keyring.
+    public String problem() {
+        return problem;
     }
 }

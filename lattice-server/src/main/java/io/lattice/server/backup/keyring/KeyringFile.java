@@ -69,7 +69,7 @@ public final class KeyringFile {
                             PosixFilePermissions.fromString("rw-------")));
         } catch (FileAlreadyExistsException e) {
             throw new IOException(
-                    "cannot change keyring %s: %s exists; remove it unless another command is running"
+                    "cannot change keyring %s: the lock file %s exists. If no other command is changing the keyring, remove the lock file."
                             .formatted(file, lock),
                     e);
         } catch (IOException e) {

@@ -80,7 +80,8 @@ final class KeyringProgram {
             problem = source + " cannot be read: " + e.getCause();
         }
         kill(process);
-        throw new IOException(problem + said(errors));
+        String said = said(errors);
+        throw new IOException(said.isEmpty() ? problem : problem.replaceFirst("\\.$", "") + said);
     }
 
     private static byte[] readOutput(Process process) throws IOException {
@@ -102,9 +103,9 @@ final class KeyringProgram {
     private static String said(Future<String> errors) throws InterruptedException {
         try {
             String text = errors.get(ERRORS_WAIT_MS, TimeUnit.MILLISECONDS);
-            return text.isEmpty() ? "" : "; it said: " + text;
+            return text.isEmpty() ? "" : ". Its error output: " + text;
         } catch (ExecutionException | TimeoutException e) {
-            return "; its error output cannot be read";
+            return ". Its error output cannot be read.";
         }
     }
 

@@ -42,7 +42,7 @@ final class KeyringReloader implements AutoCloseable {
                                         ? FILE_INTERVAL
                                         : PROGRAM_INTERVAL,
                         this::poll,
-                        e -> LOG.error("the poll of the keyring failed", e));
+                        e -> LOG.error("cannot check the keyring for changes", e));
     }
 
     /// Starts polling, unless the source is a pipe, which can be read only once.
@@ -65,7 +65,7 @@ final class KeyringReloader implements AutoCloseable {
             if (!problem.equals(reported) && !closed) {
                 reported = problem;
                 LOG.error(
-                        "the previous keyring stays in use, with the active key {}: {}",
+                        "cannot reload the keyring, so the previous one stays in use, with the active key {}: {}",
                         current.activeId(),
                         problem,
                         e instanceof IOException ? null : e);

@@ -48,7 +48,7 @@ class KeyringFileTest {
         Path file = Files.writeString(directory.resolve("notes"), "milk");
 
         assertThatThrownBy(() -> KeyringFile.addKey(file))
-                .hasMessageStartingWith("keyring " + file + ": found other text on line 1");
+                .hasMessageStartingWith("keyring " + file + ": line 1 is not");
 
         assertThat(file).hasContent("milk");
         assertThat(directory.toFile().list()).containsExactly("notes");

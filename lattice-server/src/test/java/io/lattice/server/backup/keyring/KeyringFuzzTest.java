@@ -13,7 +13,7 @@ class KeyringFuzzTest {
             keyring = Keyring.parse(Samples.SOURCE, data);
         } catch (KeyringException refused) {
             assertThat(refused.getMessage())
-                    .startsWith("keyring sample: found ")
+                    .startsWith("keyring sample: ")
                     .doesNotContainPattern("\\p{XDigit}{17}");
             return;
         }

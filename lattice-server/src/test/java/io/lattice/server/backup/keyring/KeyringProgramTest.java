@@ -28,15 +28,15 @@ class KeyringProgramTest {
 
         assertThatThrownBy(source::read)
                 .hasMessageStartingWith(
-                        "keyring command sh ended with status 3; it said: vault is sealed")
+                        "keyring command sh ended with status 3. Its error output: vault is sealed")
                 .hasMessageNotContainingAny(Samples.OLD_SECRET, Samples.ACTIVE_SECRET);
     }
 
     @Test
     void showsTheComplaintOfAProgramThatPrintsNoKeyring() throws IOException {
         assertThatThrownBy(script("echo 'no identity' >&2")::read)
-                .hasMessageStartingWith("keyring command sh: found no key;")
-                .hasMessageEndingWith("it said: no identity");
+                .hasMessageStartingWith("keyring command sh: it contains no key.")
+                .hasMessageEndingWith("has created. Its error output: no identity");
     }
 
     @Test

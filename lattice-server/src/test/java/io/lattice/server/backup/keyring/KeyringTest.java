@@ -57,27 +57,27 @@ class KeyringTest {
         String text = Samples.keyring();
         String active = "active " + ACTIVE_ID;
         return Stream.of(
-                arguments("", "no key;"),
-                arguments("lattice-keyring 1\n" + active, "no key;"),
-                arguments(OLD_SECRET, "other text on line 1"),
-                arguments(text.replace("keyring 1", "keyring 2"), "format 2; allowed format 1"),
-                arguments(text.replace(OLD_SECRET, ACTIVE_SECRET), "a damaged key on line 3"),
+                arguments("", "it contains no key."),
+                arguments("lattice-keyring 1\n" + active, "it contains no key."),
+                arguments(OLD_SECRET, "line 1 is not"),
+                arguments(text.replace("keyring 1", "keyring 2"), "it has format 2, but this version of Lattice reads only format 1"),
+                arguments(text.replace(OLD_SECRET, ACTIVE_SECRET), "the key on line 3 is damaged"),
                 arguments(
-                        text.replace(" " + OLD_SECRET, "\n" + OLD_SECRET), "other text on line 3"),
-                arguments(text.replace(active, "active " + OLD_SECRET), "other text on line 5"),
-                arguments(text.replace(active, ""), "no active key"),
-                arguments(text + "active " + OLD_ID, "a second active key on line 6"),
+                        text.replace(" " + OLD_SECRET, "\n" + OLD_SECRET), "line 3 is malformed"),
+                arguments(text.replace(active, "active " + OLD_SECRET), "line 5 is malformed"),
+                arguments(text.replace(active, ""), "it names no active key"),
+                arguments(text + "active " + OLD_ID, "line 6 names a second active key"),
                 arguments(
                         text.replace(active, "active 0000000000000000"),
-                        "the unknown active key 0000000000000000; allowed one of " + OLD_ID),
-                arguments(text + "#".repeat(Keyring.BYTES_MAX), "more than 65536 bytes"));
+                        "the active key 0000000000000000 is not among its keys (" + OLD_ID),
+                arguments(text + "#".repeat(Keyring.BYTES_MAX), "it has more than 65536 bytes"));
     }
 
     @ParameterizedTest(name = "{1}")
     @MethodSource("badTexts")
-    void refusesABadTextWithoutQuotingIt(String text, String found) {
+    void refusesABadTextWithoutQuotingIt(String text, String problem) {
         assertThatThrownBy(() -> parse(text))
-                .hasMessageStartingWith("keyring sample: found " + found)
+                .hasMessageStartingWith("keyring sample: " + problem)
                 .hasMessageNotContainingAny(OLD_SECRET, ACTIVE_SECRET);
     }
 
@@ -107,7 +107,7 @@ class KeyringTest {
         Keyring keyring = parse(Samples.keyring());
 
         assertThatThrownBy(() -> keyring.without(ACTIVE_ID))
-                .hasMessageContaining("found the active key " + ACTIVE_ID);
+                .hasMessageContaining("key " + ACTIVE_ID + " is the active key");
     }
 
     @Test
@@ -115,7 +115,7 @@ class KeyringTest {
         Keyring keyring = parse(Samples.keyring());
 
         assertThatThrownBy(() -> keyring.withActive(OLD_SECRET))
-                .hasMessageContaining("allowed one of " + OLD_ID + ", " + ACTIVE_ID)
+                .hasMessageContaining("has these keys: " + OLD_ID + ", " + ACTIVE_ID)
                 .hasMessageNotContaining(OLD_SECRET);
     }
 }
