@@ -1,4 +1,4 @@
-"""Certificates for a cluster on loopback, made with openssl as the deployment guide does, with keys on P-256 as `lattice init --dev`."""
+"""Certificates for a cluster on loopback, made with openssl and with keys on P-256, as in docs/install.md."""
 
 import dataclasses
 import pathlib

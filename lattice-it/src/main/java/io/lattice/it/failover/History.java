@@ -1,7 +1,6 @@
 package io.lattice.it.failover;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,13 +79,5 @@ final class History {
             longest = Math.max(longest, times[i] - times[i - 1]);
         }
         return longest;
-    }
-
-    /// Returns the writes of one key, ordered by start time.
-    synchronized List<Write> writesOf(String key) {
-        return writes.stream()
-                .filter(write -> write.key().equals(key))
-                .sorted(Comparator.comparingLong(Write::start))
-                .toList();
     }
 }

@@ -27,14 +27,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The deployment guide's commands as written: openssl's certificates, curl, etcdctl, and a rotation by renaming.
+/// An operator's usual commands work: certificates from openssl, curl, etcdctl, and a rotation by renaming.
 @Tag(Needs.CURL)
 @Tag(Needs.GO)
 @Tag("faults")
 class GuideCommandsTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
-    /// What the guide promises.
+    /// How long a node may take to use a renewed certificate.
     private static final Duration RELOAD_LIMIT = Duration.ofSeconds(30);
 
     private static final String AUTHORITY =

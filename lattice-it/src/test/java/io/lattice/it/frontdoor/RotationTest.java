@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RotationTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
-    /// What the guide promises.
+    /// How long a node may take to use a renewed certificate.
     private static final Duration RELOAD_LIMIT = Duration.ofSeconds(30);
 
     private static final Duration COMMAND_LIMIT = Duration.ofSeconds(20);

@@ -1,4 +1,4 @@
-/// Tests of the client port with real processes: the JSON gateway beside etcd's, and what the deployment guide shows.
+/// Tests of the client port with real processes: the JSON gateway beside etcd's, certificates, and `docs/install.md`.
 @NullMarked
 package io.lattice.it.frontdoor;
 

@@ -310,7 +310,7 @@ final class PortOptions {
     private List<String> cipherSuites() {
         List<String> suites = new ArrayList<>();
         for (String given : options.list("cipher-suites")) {
-            // Accepts the suite's former name, which etcd accepts and hardening guides list.
+            // Like etcd, accepts the suite's former name, which lacks the suffix.
             String suite = given.endsWith("_CHACHA20_POLY1305") ? given + "_SHA256" : given;
             if (CipherSuites.SOUND.contains(suite)) {
                 suites.add(suite);

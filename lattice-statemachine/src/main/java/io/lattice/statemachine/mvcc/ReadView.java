@@ -65,11 +65,6 @@ public final class ReadView implements AutoCloseable {
         return state.index();
     }
 
-    /// Returns the term of the last log entry that this view reflects.
-    public long appliedTerm() {
-        return state.term();
-    }
-
     /// Returns the latest revision of a keyspace.
     public long revision(int keyspace) {
         return state.keyspaces().get(keyspace).revision();
