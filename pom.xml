@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.lattice</groupId>
   <artifactId>lattice</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>Lattice</name>
   <description>An etcd v3 compatible, Raft-replicated key-value store</description>
@@ -36,7 +36,7 @@
     <ratis.version>3.3.0</ratis.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <grpc.version>1.85.1</grpc.version>
-    <!-- The newest code generator that the registry serves; its output works with the newer runtime. -->
+    <!-- The code generator is older than gRPC's runtime, which accepts its output. -->
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <protobuf.version>4.36.2</protobuf.version>
     <!-- The version that gRPC brings, in the build that Ratis needs. -->
@@ -71,7 +71,6 @@
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <jmh.version>1.37</jmh.version>
     <jetcd.version>0.8.7</jetcd.version>
     <selenium.version>4.53.0</selenium.version>
     <surefire.version>3.6.1</surefire.version>
