@@ -12,7 +12,7 @@ import (
 const cancelled = "it was cancelled"
 
 // excuses are parts of the failures that a fault or a busy machine can cause.
-var excuses = []string{"were not copied within", "has taken nothing for"}
+var excuses = []string{"were not copied within", "accepted no data for"}
 
 // Count has the outcomes of moves.
 type Count struct {

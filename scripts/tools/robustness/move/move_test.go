@@ -16,7 +16,7 @@ const (
 	refuses      = "refuses"
 	losesAnswer  = "loses the answer"
 	neverEnds    = "never ends"
-	targetIsAway = "group g2 has taken nothing for 60 s"
+	targetIsAway = "group g2 accepted no data for 60 s"
 )
 
 // scripted is a tenant whose moves end at once, as its script says.

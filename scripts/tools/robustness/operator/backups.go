@@ -16,7 +16,7 @@ const catalog = "_catalog"
 
 // needsTakeOver matches the failures that an operator is told to settle. A group may have been forced from a disk
 // that is older than its backup.
-var needsTakeOver = regexp.MustCompile("does not descend|knows less")
+var needsTakeOver = regexp.MustCompile("did not start from its backup|lacks data that the backup has")
 
 // save waits until the backup has everything.
 func (o *Operator) save() error { return o.requestBackup(false) }

@@ -104,15 +104,15 @@ class AdoptionFaultsTest {
 
         assertThatThrownBy(() -> trial.start("prdo"))
                 .hasMessageContaining(
-                        "found no section [sources.prdo] in its configuration; allowed prod, self");
+                        "has no section [sources.prdo] (configured sources: prod, self)");
         assertThatThrownBy(() -> trial.start("self"))
-                .hasMessageContaining("this or another Lattice cluster");
+                .hasMessageContaining("this is a Lattice node");
         var _ = trial.etcd().client(0).maintenance(30).alarm(alarm.build());
         assertThatThrownBy(() -> trial.start("prod"))
-                .hasMessageContaining("found the alarm CORRUPT");
+                .hasMessageContaining("etcd has the CORRUPT alarm");
         trial.etcdctl("alarm", "disarm");
         assertThatThrownBy(() -> new Trial(trial.etcd(), trial.lattice(), "small").start("prod"))
-                .hasMessageContaining("allowed 1048576, the quota of tenant small");
+                .hasMessageContaining("quota of 1048576 bytes of tenant small");
         assertThat(
                         trial.lattice()
                                 .client(0)
@@ -149,7 +149,7 @@ class AdoptionFaultsTest {
 
             for (String source : List.of("kine", "login")) {
                 assertThatThrownBy(() -> trial.start(source))
-                        .hasMessageContaining("such as kine; allowed etcd 3.5 or later");
+                        .hasMessageContaining("may be kine. Lattice can only follow etcd 3.5 or later");
             }
         }
         assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
@@ -182,7 +182,7 @@ class AdoptionFaultsTest {
         requireStopped(trial, "restored or has lost data: up to revision 11", 11);
 
         trial.restoreEtcd(snapshot);
-        requireStopped(trial, "found revision 6; allowed 506 or more", 506);
+        requireStopped(trial, "is at revision 6, but the copy is already at 506", 506);
     }
 
     @ParameterizedTest
@@ -250,7 +250,7 @@ class AdoptionFaultsTest {
         trial.awaitProblem("the hashes differ at revision 36");
         assertThat(trial.run("adopt", "status").exit()).isEqualTo(1);
         assertThat(trial.runOnCluster("status").out())
-                .contains("Tenant copy is not known to equal");
+                .contains("Tenant copy may be out of sync");
         try (InputStream metrics =
                 URI.create(
                                 "http://127.0.0.1:%d/metrics"
@@ -275,7 +275,7 @@ class AdoptionFaultsTest {
         write(trial, 30, 100_000);
         write(trial, 1, 300_000);
         trial.start("prod");
-        trial.awaitProblem("allowed 200000 (limits.request_bytes)");
+        trial.awaitProblem("limit of 200000. Raise limits.request_bytes");
         assertThat(trial.status().getRevision()).isBetween(2L, 31L);
         assertThatThrownBy(() ->
                         MaintenanceGrpc.newBlockingStub(trial.copy(0))
@@ -309,7 +309,7 @@ class AdoptionFaultsTest {
                                         "--at=" + missed,
                                         "--into=default")
                                 .err())
-                .contains("the copy was behind the etcd");
+                .contains("replication from etcd was lagging");
     }
 
     @ParameterizedTest
@@ -328,7 +328,7 @@ class AdoptionFaultsTest {
             txn.addSuccessBuilder().setRequestPut(Trial.put("key" + i, i < 12 ? 100_000 : 250_000));
         }
         var _ = etcd.kv(30).txn(txn.build());
-        trial.awaitProblem("allowed 200000 (limits.request_bytes)");
+        trial.awaitProblem("limit of 200000. Raise limits.request_bytes");
 
         if (restored) {
             long formerIndex = etcd.status().getRaftIndex();
@@ -427,7 +427,7 @@ class AdoptionFaultsTest {
         trial.etcdctl("user", "add", "root:secret");
         trial.etcdctl("user", "grant-role", "root", "root");
         trial.etcdctl("auth", "enable");
-        trial.awaitProblem("the role root");
+        trial.awaitProblem("etcd's role root");
 
         assertThat(
                         InspectGrpc.newBlockingStub(trial.lattice().client(0).channel())

@@ -264,7 +264,7 @@ class ChangedUsersTest {
         trial.restoreEtcd(snapshot);
         trial.awaitProblem("etcd was restored");
         assertThatThrownBy(() -> app.range(LOCAL_READ))
-                .hasMessageContaining("only root may read the copy");
+                .hasMessageContaining("only root may read this copy");
         assertThat(root.range(LOCAL_READ).getCount()).isEqualTo(1);
     }
 }

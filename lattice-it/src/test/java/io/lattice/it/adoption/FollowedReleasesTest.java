@@ -88,7 +88,7 @@ class FollowedReleasesTest {
 
         assertThatThrownBy(() -> trial.start("wrong"))
                 .hasMessageContaining("invalid user ID or password");
-        assertThatThrownBy(() -> trial.start("weak")).hasMessageContaining("the role root");
+        assertThatThrownBy(() -> trial.start("weak")).hasMessageContaining("etcd's role root");
         assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
         trial.start("prod");
         trial.awaitEqual();

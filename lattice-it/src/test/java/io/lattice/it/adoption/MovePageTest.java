@@ -74,7 +74,7 @@ class MovePageTest {
         assertThat(page.run(lattice.endpoints(), page.next("adopt status")))
                 .contains("A switch is safe");
         assertThat(page.run(lattice.endpoints(), page.next("adopt switch")))
-                .contains("serves from revision 2 on");
+                .contains("is serving clients from revision 2 on");
         page.run(lattice.endpoints(), page.next("adopt finish"));
         var _ = lattice.client(0).kv(30).put(Trial.put("after", 10).build());
 

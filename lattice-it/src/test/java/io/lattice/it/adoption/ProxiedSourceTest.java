@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ProxiedSourceTest {
     @RegisterExtension static final Clusters clusters = new Clusters();
 
-    private static final String REFUSED = "found an HTTP/2 proxy, which ";
+    private static final String REFUSED = "this endpoint is an HTTP/2 proxy: it ";
 
     @AutoClose private static Forwarder address;
 

@@ -68,7 +68,7 @@ class SourceBudgetTest {
 
         trial.etcdctl("defrag", "--command-timeout=60s");
 
-        trial.awaitLog(0, "a snapshot was abandoned");
+        trial.awaitLog(0, "the download of a snapshot from etcd was aborted");
         trial.awaitEqual();
     }
 

@@ -216,7 +216,7 @@ class SourceOutageTest {
             trial.await(
                     "the client is known", status -> status.getAdoption().getRelayedSecond() > 0);
             assertThat(trial.run("adopt", "cancel", "--yes").err())
-                    .contains("would lose their store");
+                    .contains("cancelling would delete it");
 
             assertThat(trial.run("adopt", "cancel", "--yes", "--force").orThrow().out())
                     .contains("refuses clients");

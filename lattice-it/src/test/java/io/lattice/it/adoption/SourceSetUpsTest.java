@@ -52,9 +52,9 @@ class SourceSetUpsTest {
         long index = etcd.client(0).status().getRaftIndex();
 
         assertThat(trial.run("adopt", "start", "prod").err())
-                .contains("cluster version below 3.5", "lattice migrate");
+                .contains("cluster version is below 3.5", "lattice migrate");
         assertThatThrownBy(() -> trial.start("prod"))
-                .hasMessageContaining("cluster version below 3.5");
+                .hasMessageContaining("cluster version is below 3.5");
         assertThat(etcd.client(0).status().getRaftIndex()).isEqualTo(index);
     }
 
@@ -113,7 +113,7 @@ class SourceSetUpsTest {
                 "--learner",
                 "--peer-urls=http://127.0.0.1:" + Ports.free());
 
-        assertThat(trial.findings()).contains("no metrics of the learner");
+        assertThat(trial.findings()).contains("no metrics for etcd's learner");
     }
 
     @Test

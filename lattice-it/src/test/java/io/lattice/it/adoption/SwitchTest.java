@@ -98,13 +98,13 @@ class SwitchTest {
         Future<LockResponse> waiter = LockGrpc.newFutureStub(client.channel()).lock(request);
         Await.until("the waiter is queued", Trial.LIMIT, () -> client.revision() == 4);
         trial.await("the clients are known", status -> status.getAdoption().getRelayedSecond() > 0);
-        assertThat(trial.run("adopt", "cancel", "--yes").err()).contains("would lose their store");
+        assertThat(trial.run("adopt", "cancel", "--yes").err()).contains("cancelling would delete it");
 
         var _ = trial.run("adopt", "switch", "--force").orThrow();
 
         assertThat(waiter).isNotDone();
         assertThat(trial.run("adopt", "cancel", "--yes", "--force").err())
-                .contains("which has switched");
+                .contains("has already switched");
         var _ =
                 LockGrpc.newBlockingStub(client.channel())
                         .unlock(UnlockRequest.newBuilder().setKey(held).build());
@@ -200,7 +200,7 @@ class SwitchTest {
         var _ = trial.runOnCluster("tenant", "suspend", "copy").orThrow();
 
         assertThat(trial.runOnCluster("tenant", "erase", "copy", "--yes").err())
-                .contains("has fenced its etcd; allowed one after `lattice adopt finish`");
+                .contains("has fenced the etcd cluster", "Run `lattice adopt finish` first");
         var _ = trial.run("adopt", "finish").orThrow();
         assertThat(trial.runOnCluster("tenant", "erase", "copy", "--yes").exit()).isZero();
     }
@@ -213,7 +213,7 @@ class SwitchTest {
         trial.etcdctl("user", "grant-role", "root", "root");
         trial.etcdctl("auth", "enable");
 
-        trial.awaitProblem("the role root");
+        trial.awaitProblem("etcd's role root");
         assertThatThrownBy(() -> value(trial, true)).hasMessageContaining("cannot relay calls");
     }
 
@@ -255,14 +255,14 @@ class SwitchTest {
     @Test
     void writesToAnEtcdWhoseFenceWasLiftedAreReported() {
         Trial trial = follow("lifted");
-        assertThat(trial.run("adopt", "finish").err()).contains("before its switch");
+        assertThat(trial.run("adopt", "finish").err()).contains("has not switched from etcd yet");
         var _ = trial.run("adopt", "switch", "--force").orThrow();
 
         trial.etcdctl("alarm", "disarm");
-        trial.awaitProblem("etcd is no longer fenced");
+        trial.awaitProblem("the old etcd accepts writes again");
         trial.etcdctl("put", "k", "lost");
 
-        trial.awaitProblem("found revision 3; allowed 2");
+        trial.awaitProblem("etcd is at revision 3, but the switch was at 2");
         assertThat(trial.run("adopt", "finish").err()).contains("Lattice lacks those changes");
         var _ = trial.run("adopt", "finish", "--force").orThrow();
         assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
@@ -298,7 +298,7 @@ class SwitchTest {
                     copy::logText);
 
             assertThat(trial.run("adopt", "switch", "--force").err())
-                    .contains("a copy or a successor");
+                    .contains("was restored or recovered from the one that followed etcd");
             assertThatThrownBy(
                             () -> trial.lattice().client(0).kv(30).put(Trial.put("k", 1).build()))
                     .hasMessageContaining("a copy of a running etcd");

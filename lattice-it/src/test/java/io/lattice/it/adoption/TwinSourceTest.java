@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TwinSourceTest {
     @RegisterExtension static final Clusters clusters = new Clusters();
 
-    private static final String FOREIGN = "found another etcd with the same cluster ID";
+    private static final String FOREIGN = "leads to another etcd with the same cluster ID";
     private static final RangeRequest READ =
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
@@ -199,7 +199,7 @@ class TwinSourceTest {
 
             trial.await(
                     "the page is refused",
-                    status -> status.getBypass().contains("without Lattice's own calls"));
+                    status -> status.getBypass().contains("do not count Lattice's own calls"));
             assertThat(trial.run("adopt", "switch").err()).contains("nothing was changed");
         }
         address.redirect(trial.etcd());

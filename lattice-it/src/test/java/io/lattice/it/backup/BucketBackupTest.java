@@ -127,7 +127,7 @@ class BucketBackupTest {
                     return !backup("list", config).orThrow().out().contains("gone");
                 });
         assertThat(backup("list", config, "--tenant=gone").err())
-                .contains("allowed one that the backup has");
+                .contains("the backup has no tenant", "its tenants are");
     }
 
     @Test

@@ -149,7 +149,7 @@ class ContinuousBackupTest {
         node.run("backup", "now").orThrow();
 
         assertThat(restoreAll(node.cluster(), folder))
-                .containsPattern("tenant acme was erased at .*, and is left out");
+                .containsPattern("tenant acme was erased at .*, so it is not restored");
 
         node.run("tenant", "create", "acme").orThrow();
         assertThat(node.get("acme", "k")).isEmpty();
@@ -205,7 +205,7 @@ class ContinuousBackupTest {
         point(link, node.cluster().node(0).config());
 
         assertThat(erase(node, "copy").err())
-                .contains("the backup does not know of the erasure", "Not a directory");
+                .contains("the erasure could not be recorded in the backup", "Not a directory");
         assertThat(node.run("tenant", "erase", "copy", "--yes").orThrow().err())
                 .contains("repeat `lattice tenant erase copy`");
 
@@ -306,7 +306,7 @@ class ContinuousBackupTest {
                                         CLUSTERS.directory("left-data"))
                                 .orThrow()
                                 .out())
-                .contains("stay refused");
+                .contains("are refused in the restored cluster too");
     }
 
     @Test
@@ -546,7 +546,7 @@ class ContinuousBackupTest {
         node.cluster().startAll();
 
         assertThat(node.run("backup", "now", "--base", "--tenant=default").err())
-                .contains("may not be mounted", "--accept-change");
+                .contains("Check that this location is mounted", "--accept-change");
         assertThat(folder).isEmptyDirectory();
 
         Files.move(unmounted, folder, StandardCopyOption.ATOMIC_MOVE);

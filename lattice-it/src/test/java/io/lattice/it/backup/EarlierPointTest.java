@@ -36,7 +36,7 @@ class EarlierPointTest {
                                         "--bump-revision=2",
                                         "--mark-compacted")
                                 .err())
-                .contains("Give --bump-revision 4");
+                .contains("pass --bump-revision 4");
         node.run(
                         "backup",
                         "restore",

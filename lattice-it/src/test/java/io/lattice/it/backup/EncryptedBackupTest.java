@@ -210,7 +210,7 @@ class EncryptedBackupTest {
 
     private static String addKey(Path file) {
         Command.Result added = lattice("keyring", "add", file).orThrow();
-        assertThat(added.err()).contains("backups are lost");
+        assertThat(added.err()).contains("the encrypted backups cannot be restored");
         return Pattern.compile("key (\\p{XDigit}{16})")
                 .matcher(added.out())
                 .results()

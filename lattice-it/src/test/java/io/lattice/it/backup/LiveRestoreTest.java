@@ -167,7 +167,7 @@ class LiveRestoreTest {
                 .orThrow();
         addLaterTimeline(copied.resolve("acme"));
         assertThat(run(followIntoCopy(node, copied, "acme"), "--once").err())
-                .contains("has begun the timeline");
+                .contains("now continues in the new timeline");
         assertThat(progressSecond(node)).isEqualTo(polled);
 
         recreate(node, "copy");
@@ -386,7 +386,7 @@ class LiveRestoreTest {
         node.run("tenant", "create", "shop").orThrow();
         node.put("shop", "k", "saved");
         node.awaitSaved("shop");
-        assertThat(node.run("tenant", "create", "shop").orThrow().out()).contains("exists already");
+        assertThat(node.run("tenant", "create", "shop").orThrow().out()).contains("already exists");
         assertThat(node.get("shop", "k")).isEqualTo("saved");
         node.run("tenant", "suspend", "shop").orThrow();
         node.run("tenant", "erase", "shop", "--data-in=g1", "--yes").orThrow();

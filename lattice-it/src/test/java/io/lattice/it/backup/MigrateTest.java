@@ -59,7 +59,7 @@ class MigrateTest {
         try (ServerProcess second = migrate(old, fresh, "second")) {
             awaitTold(second, "copied: ");
             load.end();
-            awaitTold(second, "in step at revision " + old.client(0).revision());
+            awaitTold(second, "in sync at revision " + old.client(0).revision());
 
             assertThat(contents(fresh.client(0))).isEqualTo(contents(old.client(0)));
             assertThat(
@@ -72,7 +72,7 @@ class MigrateTest {
             var _ = fresh.client(0).kv(10).put(put("in-use"));
             var _ = old.client(0).kv(10).put(put("later"));
             assertThat(second.awaitExit(LIMIT)).isEqualTo(1);
-            assertThat(second.logText()).contains("found \"in-use\", which somebody else has put");
+            assertThat(second.logText()).contains("another client wrote the key \"in-use\"");
         }
 
         Command.Result refused = run(old, fresh, "--once");

@@ -75,14 +75,14 @@ class OwnershipTest {
         empty.put("acme", "k", "one");
         empty.put("acme", "k", "two");
         assertThat(empty.run("backup", "now").err())
-                .contains("was not restored from it", "hides the saved acme", "docs/restore.md");
+                .contains("was not restored from that backup", "ignore the saved data of acme", "docs/restore.md");
         assertThat(tenantFiles(folder)).isEqualTo(before);
 
         assertThat(empty.run("backup", "now", "--take-over").orThrow().err())
-                .contains("another cluster (life ", "stops the backup");
+                .contains("another cluster (incarnation ", "can then no longer back up there");
         empty.cluster().takeAllDown();
         original.cluster().startAll();
-        assertThat(original.run("backup", "now").err()).contains("an administrator has given it");
+        assertThat(original.run("backup", "now").err()).contains("an administrator has claimed it");
         assertThat(newest(folder).orThrow().out()).contains("acme at revision 3");
     }
 
@@ -165,10 +165,10 @@ class OwnershipTest {
         assertThat(plain.run("backup", "now").err()).contains("no keyring");
         assertThat(tenantFiles(folder)).isEqualTo(before);
         assertThat(lattice("backup", "verify", "--from", folder).out())
-                .contains("a key is missing")
+                .contains("an encryption key is missing")
                 .doesNotContain("DAMAGED");
         assertThat(plain.run("backup", "now", "--accept-change").err())
-                .contains("cannot say whether it is still running", "--take-over");
+                .contains("its Lattice version is too old to report that", "--take-over");
         assertThat(tenantFiles(folder)).isEqualTo(before);
         plain.run("backup", "now", "--accept-change", "--take-over").orThrow();
     }
@@ -190,7 +190,7 @@ class OwnershipTest {
         node.run("backup", "now").orThrow();
 
         assertThat(newest(folder).orThrow().out())
-                .contains("its data is left out")
+                .contains("its data is not restored")
                 .doesNotContain("restored tenant acme");
         assertThat(
                         node.run(
@@ -263,7 +263,7 @@ class OwnershipTest {
 
         assertThat(urgent.get("acme", "k")).isEqualTo("saved");
         assertThat(urgent.run("backup", "now").err())
-                .contains("knows less", "_catalog up to revision");
+                .contains("lacks data that the backup has", "_catalog up to revision");
         assertThat(urgent.run("backup", "now", "--take-over").orThrow().err())
                 .contains("_catalog up to revision");
     }

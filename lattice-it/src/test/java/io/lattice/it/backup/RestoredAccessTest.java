@@ -173,7 +173,7 @@ class RestoredAccessTest {
             assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
                     .doesNotContain("stolen", "renewed", "acme");
             assertThat(operator.etcdctl("get key").out()).contains("public");
-            assertThat(stolen.etcdctl("get key").err()).contains("is revoked");
+            assertThat(stolen.etcdctl("get key").err()).contains("has been revoked");
             assertThat(renewed.etcdctl("get key").err()).contains("only in the backup");
         }
         administer("tenant create acme --identity=renewed");

@@ -262,7 +262,7 @@ class UndoTest {
 
         String out = undo("--revision=" + mistake, "--from=" + older, "--yes").orThrow().out();
 
-        assertThat(out).contains("nor the backup has 2 of the later revisions");
+        assertThat(out).contains("2 of the later revisions are neither in the cluster's history nor in the backup");
         assertThat(contents("gap/")).containsOnlyKeys("gap/lost");
     }
 
@@ -342,7 +342,7 @@ class UndoTest {
         assertThat(result.orThrow().out()).contains("from the backup", "keys written: 301,");
         assertThat(contents("compacted/")).isEqualTo(before);
         assertThat(work).isEmptyDirectory();
-        assertFails(1, "give --from URL or --config FILE", "--revision=" + mistake, "--yes");
+        assertFails(1, "pass --from URL or --config FILE", "--revision=" + mistake, "--yes");
     }
 
     @Test
@@ -422,9 +422,9 @@ class UndoTest {
         long last = put("bad/a", "value");
 
         assertFails(2, "--revision", "--yes");
-        assertFails(2, "found \"soon\"", "--to=soon", "--yes");
-        assertFails(1, "allowed 2 up to", "--revision=" + (last + 1), "--yes");
-        assertFails(1, "allowed 1 up to", "--to-revision=0", "--yes");
+        assertFails(2, "invalid time \"soon\"", "--to=soon", "--yes");
+        assertFails(1, "expected a revision from 2 to", "--revision=" + (last + 1), "--yes");
+        assertFails(1, "expected a revision from 1 to", "--to-revision=0", "--yes");
         assertFails(
                 1, "2001-01-01T00:00:00Z", "--to=2001-01-01T00:00Z", "--from=" + backup, "--yes");
 

@@ -55,7 +55,7 @@ class UnfinishedRestoreTest {
             Process restore = builder.start();
             try (var _ = bucket.accept()) {
                 assertThat(output("snapshot", "restore", "absent.db", into))
-                        .contains("found another restore into " + data);
+                        .contains("another restore into --data-dir " + data);
                 restore.destroyForcibly().waitFor();
             } finally {
                 restore.destroyForcibly();
@@ -64,7 +64,7 @@ class UnfinishedRestoreTest {
 
         assertThat(output("snapshot", "restore", "absent.db", into)).contains("absent.db");
         assertThat(output("start", "--dev", "--base-port=" + Ports.free(), into))
-                .contains("found an unfinished restore");
+                .contains("there is an unfinished restore");
     }
 
     @Test
@@ -101,7 +101,7 @@ class UnfinishedRestoreTest {
         Command.Result result = Command.run(LIMIT, command);
 
         assertThat(result.out() + result.err())
-                .contains("found an unfinished restore in " + leftOver);
+                .contains("there is an unfinished restore in " + leftOver);
         try (Stream<Path> files = Files.walk(directory)) {
             assertThat(files).allMatch(leftOver::startsWith);
         }

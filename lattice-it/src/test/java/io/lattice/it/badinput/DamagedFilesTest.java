@@ -216,7 +216,7 @@ class DamagedFilesTest {
 
         String said = refusalToStart(cluster);
 
-        assertThat(said).contains("isn't a directory of Lattice");
+        assertThat(said).contains("is not a Lattice directory");
         assertThat(file).hasContent("precious");
     }
 

@@ -48,7 +48,7 @@ class CpCommandTest {
 
         Command.Result shown = apply(cp, null, "--dry-run", file.toString());
         assertThat(shown.exit()).isZero();
-        assertThat(shown.out()).contains("+ /clustor/v1/groups/g1", "would make manifest sha256:");
+        assertThat(shown.out()).contains("+ /clustor/v1/groups/g1", "would result in manifest sha256:");
         assertThat(etcdctl.run("get", "", "--prefix", "--keys-only").orThrow().out()).isBlank();
 
         Command.Result declined = apply(cp, "n\n", file.toString());
@@ -82,7 +82,7 @@ class CpCommandTest {
         Command.Result refused = apply(cp, null, "--yes", back.toString());
         assertThat(refused.exit()).isEqualTo(2);
         assertThat(refused.err())
-                .contains("routingEpoch: found 0; allowed 1 or more", "group: found \"g2\"");
+                .contains("routingEpoch: invalid value 0: expected 1 or more", "group: unknown group \"g2\"");
 
         Path posing =
                 file(
@@ -91,7 +91,7 @@ class CpCommandTest {
                                 "\"quotas\"",
                                 "\"identities\": {\"certificates\": [\"h1\"]}, \"quotas\""));
         assertThat(apply(cp, null, "--yes", posing.toString()).err())
-                .contains("which a node's certificate has");
+                .contains("so that node's certificate has this identity too");
 
         etcdctl.run("put", "/clustor/v1/tenants/acme", "{oops").orThrow();
         Command.Result broken = lattice(null, connected(cp, "show"));
@@ -134,8 +134,8 @@ class CpCommandTest {
 
         assertThat(refused.err())
                 .contains(
-                        "found [second] for the data of a pruned tenant; allowed its former [first]",
-                        "id: found \"x\"");
+                        "the certificates [second] would get access to the data of an earlier tenant", "which was pruned and had the certificates [first]",
+                        "id: cannot change the group's ID", "to \"x\"");
         assertThat(apply(cp, null, "--yes", first).orThrow().out())
                 .contains("+ /clustor/v1/tenants/acme");
     }
@@ -158,7 +158,7 @@ class CpCommandTest {
         Command.Result refused = apply(cp, null, "--yes", more.toString());
         assertThat(refused.exit()).isEqualTo(1);
         assertThat(refused.err())
-                .contains("found 128 changes that rest on 129 documents; allowed at most 127");
+                .contains("128 changes involve 129 tenant and group documents, and the limit is 127");
     }
 
     private static String groups(int first, int count, int epoch) {
@@ -187,10 +187,10 @@ class CpCommandTest {
         assertThat(valid.exit()).isZero();
         assertThat(invalid.err())
                 .contains(
-                        bad + ": tenants.b.grp: found a field that does not exist",
-                        "/clustor/v1/tenants/b: routingEpoch: found -1; allowed 1 or more",
-                        "/clustor/v1/tenants/b: group: found nothing; allowed one of g1",
-                        "lattice: 3 problem(s)");
+                        bad + ": tenants.b.grp: unknown field",
+                        "/clustor/v1/tenants/b: routingEpoch: invalid value -1: expected 1 or more",
+                        "/clustor/v1/tenants/b: group: missing value: expected one of g1",
+                        "lattice: the manifest has 3 problem(s)");
         assertThat(invalid.exit()).isEqualTo(2);
         assertThat(absent.err()).contains("nowhere.json: no such file");
         assertThat(absent.exit()).isEqualTo(1);

@@ -269,7 +269,7 @@ class GroupsTest {
                 () -> isMember(away, "g3") && get(away, "elsewhere").equals("without it again"),
                 lattice::logTails);
         assertThat(lattice.process(away).logText())
-                .contains("this node was taken out of group g3")
+                .contains("this node was removed from group g3")
                 .doesNotContain("ending the process");
     }
 
@@ -337,7 +337,7 @@ class GroupsTest {
     /// @param from characters of the log that are older
     private void awaitThatAIsNotOpened(int from) {
         String refusal =
-                "group a is not opened: limits.groups_max: this node has 2 groups; allowed 2";
+                "cannot open group a: this node already has 2 groups, and limits.groups_max is 2";
         Await.until(
                 "the node says what it doesn't take",
                 LIMIT,
@@ -352,7 +352,7 @@ class GroupsTest {
                 () ->
                         lattice.process(node)
                                 .logText()
-                                .contains("left group " + group + ": what this node had"),
+                                .contains("left group " + group + ". This node's data"),
                 lattice::logTails);
     }
 

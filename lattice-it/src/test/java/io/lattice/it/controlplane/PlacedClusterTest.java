@@ -149,7 +149,7 @@ class PlacedClusterTest {
             assertThat(refused.exit()).as(change).isNotZero();
             assertThat(refused.err())
                     .as(change)
-                    .contains("the members are those of the control plane's manifest");
+                    .contains("the control plane's manifest defines the members");
         }
         assertThat(etcdctl.run("member", "list").orThrow().out()).isEqualTo(members);
     }

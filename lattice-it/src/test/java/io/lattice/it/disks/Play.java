@@ -22,7 +22,7 @@ final class Play {
     private static final String DAMAGED_AGAIN = "does not repair itself again";
 
     /// What a node says if Ratis has dropped the system's reason for a failed `stat`.
-    private static final String FAILED_CHECK = "the disk has failed a check for a file";
+    private static final String FAILED_CHECK = "a disk error while checking whether a file exists";
 
     /// The status of a process that SIGABRT has ended.
     private static final int ABORTED = 134;
@@ -31,7 +31,7 @@ final class Play {
     private static final String[] WRONG_DIAGNOSES = {"another process", "NullPointerException"};
 
     /// Words that would make an operator give up intact data, unless a sector is bad.
-    private static final String[] DIAGNOSES_OF_DAMAGE = {"empty this node's", DAMAGED, " aside"};
+    private static final String[] DIAGNOSES_OF_DAMAGE = {"move this node's", DAMAGED, " aside"};
 
     /// The steps that the scenario takes during a lasting fault, before the disk is healed.
     private static final int STEPS_WHILE_FAULTY = 3;

@@ -75,7 +75,7 @@ class ReadOnlyMachineTest {
                     .contains(
                             NATIVE_LIBRARIES.stream().map(it -> installed(it).toString()).toList());
             assertThat(node.terminate(LIMIT)).isZero();
-            assertThat(node.logText()).contains("the class cache is not used");
+            assertThat(node.logText()).contains("the JVM does not use Lattice's class cache");
         }
     }
 

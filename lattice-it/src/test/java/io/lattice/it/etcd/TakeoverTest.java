@@ -241,14 +241,14 @@ class TakeoverTest {
         }
         members.start(0, "n0", cluster(3));
         members.start(1, "n1", cluster(3));
-        members.awaitLog(0, "their data differ");
+        members.awaitLog(0, "Their data differ");
 
         members.kill(1);
         members.start(2, "n2", cluster(3));
         assertThat(value(2)).isEqualTo("one");
 
         members.start(1, "n1", cluster(3));
-        members.awaitLog(1, "didn't begin with what was restored here");
+        members.awaitLog(1, "was not started from the snapshot that was restored here");
 
         var clusterId = members.header(2).get("cluster_id");
         members.kill(0);
@@ -314,7 +314,7 @@ class TakeoverTest {
                         "--peer-trusted-ca-file=" + certificate);
 
         assertThat(refused.exit()).isOne();
-        assertThat(refused.out()).contains("without the usage clientAuth");
+        assertThat(refused.out()).contains("lacks the extended key usage clientAuth");
     }
 
     /// The members n0 and n1 differ as healthy ones may: in a password's salt, and in the least TTL.
@@ -329,7 +329,7 @@ class TakeoverTest {
         members.await(0, "user", "add", "other:secret");
         members.await(0, "auth", "enable");
         assertThat(members.check(0, "n0", cluster(3)).orThrow().out())
-                .contains("was converted", "can be taken over");
+                .contains("was converted", "is ready for an in-place migration");
         members.stop(2);
         replaceInDatabase(2, "right value", _ -> "wrong value");
         members.startEtcd(2, "n2", cluster(3));
@@ -337,7 +337,7 @@ class TakeoverTest {
 
         Command.Result refused = members.check(0, "n0", cluster(3));
         assertThat(refused.exit()).isOne();
-        assertThat(refused.out()).contains("found different keys", "[n2]");
+        assertThat(refused.out()).contains("keys, users or permissions differ", "[n2]");
 
         members.startEtcd(1, "n1", cluster(3), SLOW_ELECTION);
         String lease = members.await(0, "lease", "grant", "70", ROOT).split(" ")[1];

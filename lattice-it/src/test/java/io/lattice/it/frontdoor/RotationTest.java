@@ -147,7 +147,7 @@ class RotationTest {
         return cluster.process(node)
                 .logText()
                 .lines()
-                .filter(line -> line.contains(" taken up, valid until "))
+                .filter(line -> line.contains(" reloaded, valid until "))
                 .count();
     }
 
@@ -168,7 +168,7 @@ class RotationTest {
                                         cluster.process(i)
                                                 .logText()
                                                 .contains(
-                                                        "Raft port: changed TLS files can't be used")),
+                                                        "Raft port: cannot load the changed certificate, key or CA")),
                 cluster::logTails);
         for (int i = 0; i < cluster.size(); i++) {
             assertThat(served(cluster.node(i).raftPort(), old, old)).isEqualTo(before);

@@ -116,7 +116,7 @@ class ConnectionsTest {
             await(
                     "tenant list --endpoints=%s,%s"
                             .formatted(cluster.endpoints(), other.endpoints()),
-                    "found different clusters");
+                    "the endpoints belong to different clusters");
             cluster.takeDown(0);
             cluster.wipe(0);
             cluster.startNode(0);
@@ -137,7 +137,7 @@ class ConnectionsTest {
             Await.until(
                     "the console refuses",
                     LIMIT,
-                    () -> Command.run(LIMIT, deletion).out().contains("found another cluster"));
+                    () -> Command.run(LIMIT, deletion).out().contains("belongs to a different cluster"));
 
             assertThat(cluster.client(0).revision()).isEqualTo(revision);
         }

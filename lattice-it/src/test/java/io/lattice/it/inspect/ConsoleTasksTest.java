@@ -176,7 +176,7 @@ class ConsoleTasksTest {
         edit("/edit/instance");
         replace("up", "draining");
         browser.click("dialog button", "Review");
-        browser.see("It will end with lease");
+        browser.see("It will expire with lease");
 
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
         browser.click("dialog button", "Save");

@@ -221,9 +221,9 @@ class ConsoleTest {
         browser.awaitGone("the new value");
 
         browser.type("[aria-label='As of revision or time']", "yesterday-ish", Keys.ENTER);
-        browser.see("allowed a time such as");
+        browser.see("expected a time such as");
         browser.type("[aria-label='As of revision or time']", "2001-01-01", Keys.ENTER);
-        browser.see("where the history begins");
+        browser.see("the history begins at");
     }
 
     @Test
@@ -324,7 +324,7 @@ class ConsoleTest {
         browser.click("[role=treeitem]", "\\xe2\\x80\\xae\\x00\\xff");
         browser.see("ff fe 00", "lattice history --hex 2f6f64642fe280ae00ff");
         browser.click("[role=treeitem]", "large");
-        browser.see("\\u001b[31myyy", "only the beginning");
+        browser.see("\\u001b[31myyy", "The value is truncated");
         for (String page : List.of("changes?prefix=/odd/", "space?prefix=/odd/")) {
             open(page);
             browser.see("/odd/<b>bold<b>");
@@ -413,7 +413,7 @@ class ConsoleTest {
                         .contains("--write");
             }
             browser.open(readOnly.origin() + "/#/keys");
-            browser.see("no valid token");
+            browser.see("the access token is missing or invalid");
             browser.open(readOnly.link().toString());
             browser.see("Read-only");
             browser.open(readOnly.origin() + "/#/changes?prefix=/config/");

@@ -71,18 +71,18 @@ class GroupsStatusTest {
                 "status",
                 1,
                 "PROBLEM: Group g2 has no leader, because it has no majority without n2");
-        await("status --tenant=acme", 1, "PROBLEM: The caller's group seems to be down");
+        await("status --tenant=acme", 1, "PROBLEM: The Raft group of your tenant seems to be down");
         await("top --seconds=1", 0, "Not included: n2");
         assertThat(lattice("tenant erase idle --yes").err())
-                .contains("allowed an erasure in a group that has a majority");
+                .contains("Erasing a tenant's data needs a working majority");
         assertThat(lattice("node remove n2").err())
-                .contains("allowed a removal from groups that have a majority");
+                .contains("Removing a node needs a working majority");
         assertThat(lattice("node list").orThrow().out()).doesNotContain("leaving");
 
         grown.cluster().wipe(1);
         grown.cluster().startNode(1);
 
-        await("status", 1, "PROBLEM: Tenant acme is not in its group");
+        await("status", 1, "PROBLEM: Tenant acme serves no clients, because its data is not in the Raft group");
     }
 
     @Test
@@ -98,7 +98,7 @@ class GroupsStatusTest {
         grown.cluster().startNode(1);
 
         await("status", 1, "PROBLEM: Node n2 has no backup.to");
-        await("backup status", 1, "tenant acme: a member of its group has no backup.to");
+        await("backup status", 1, "tenant acme: backup.to is not set on a member of the tenant's group");
 
         grown.cluster().takeDown(1);
         Path other = CLUSTERS.directory("other-backup");

@@ -346,16 +346,16 @@ class InspectAccessTest {
         InspectGrpc.InspectBlockingStub inspect = InspectGrpc.newBlockingStub(rival);
 
         assertThatThrownBy(() -> inspect.browse(BrowseRequest.newBuilder().setLimit(1_001).build()))
-                .hasMessageContaining("limit: found 1001; allowed 0 to 1000");
+                .hasMessageContaining("limit: 1001 is not in the range 0 to 1000");
         assertThatThrownBy(() ->
                         inspect.browse(
                                 BrowseRequest.newBuilder().setSeparator(bytes("ab")).build()))
-                .hasMessageContaining("separator: found 2 bytes");
+                .hasMessageContaining("separator: 2 bytes is not in the range");
         assertThatThrownBy(() -> inspect.browse(BrowseRequest.newBuilder().setRevision(99).build()))
                 .hasMessageContaining("future revision");
         assertThatThrownBy(() -> inspect.usage(UsageRequest.newBuilder().setDepth(-1).build()))
-                .hasMessageContaining("depth: found -1");
+                .hasMessageContaining("depth: -1 is not in the range");
         assertThatThrownBy(() -> inspect.search(SearchRequest.getDefaultInstance()))
-                .hasMessageContaining("text: found 0 bytes");
+                .hasMessageContaining("text: 0 bytes is not in the range");
     }
 }

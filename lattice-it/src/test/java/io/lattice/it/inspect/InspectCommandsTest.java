@@ -220,7 +220,7 @@ class InspectCommandsTest {
                 .doesNotContain("secrets", "created");
         assertThat(lattice("history", "/story/").orThrow().out()).contains("add --prefix");
         assertThat(lattice("history", "/story/", "--prefix", "--at=2001-01-01").err())
-                .contains("where the history begins");
+                .contains("the history begins at");
     }
 
     @Test
@@ -456,7 +456,7 @@ class InspectCommandsTest {
                 Command.Result result =
                         lattice((command + " --endpoints=" + etcd.endpoints()).split(" "));
                 assertThat(result.exit()).as(command).isOne();
-                assertThat(result.err()).contains("found an etcd or an older Lattice");
+                assertThat(result.err()).contains("they run etcd or an older version of Lattice");
             }
         }
     }

@@ -62,9 +62,9 @@ class ReassignedCertificateTest {
         operator.lattice("tenant create other").orThrow();
 
         assertThat(operator.lattice("tenant create mine --identity=operator").err())
-                .contains("own certificate, with the identities [operator,");
+                .contains("your own certificate", "one of its identities [operator,");
         assertThat(operator.lattice("tenant set other --identity=operator.example.com").err())
-                .contains("the caller's own certificate");
+                .contains("your own certificate");
         assertThat(operator.lattice("tenant list").orThrow().out()).doesNotContain("mine");
     }
 

@@ -82,7 +82,7 @@ class CorruptionTest {
         assertRefused(
                 () -> get(lattice, ODD),
                 Status.Code.UNAVAILABLE,
-                "lattice: the alarm CORRUPT stands for this member: ask another one");
+                "lattice: this member has the CORRUPT alarm, so it does not serve reads. Use another endpoint.");
         assertThat(Http.get(lattice.clientUrl(ODD) + "/readyz").statusCode()).isEqualTo(503);
         assertThat(Http.get(lattice.clientUrl(0) + "/readyz").statusCode()).isEqualTo(200);
 
@@ -99,7 +99,7 @@ class CorruptionTest {
                 () ->
                         lattice.process(ODD)
                                 .sharedLogText()
-                                .contains("its data of tenant default differs from that of other"),
+                                .contains("its data for tenant default differs from the other"),
                 lattice::logTails);
         put(lattice, 0);
         assertThat(alarms(lattice)).isEmpty();

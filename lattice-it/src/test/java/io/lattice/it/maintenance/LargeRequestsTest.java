@@ -50,7 +50,7 @@ class LargeRequestsTest {
         cluster.awaitReady(1);
         // The version of a member that has never started is unknown.
         assertThatThrownBy(() -> put(cluster.client(0), "a", value))
-                .hasMessageContaining("allowed 7340032 until every member");
+                .hasMessageContaining("the limit is 7340032 until every member");
 
         cluster.startNode(2);
         cluster.awaitReady();

@@ -57,7 +57,7 @@ class ManagedClusterTest {
                 () ->
                         node(1).logText()
                                         .lines()
-                                        .filter(it -> it.contains("to found group"))
+                                        .filter(it -> it.contains("to bootstrap group"))
                                         .count()
                                 >= 2,
                 this::logTails);
@@ -75,7 +75,7 @@ class ManagedClusterTest {
         Command.Result unsafe =
                 resize(List.of(2, 0, 1), "--shrink-from=3", "--before-restart", "--timeout=1");
         assertThat(unsafe.exit()).isEqualTo(1);
-        assertThat(unsafe.err()).contains("would cost the majority");
+        assertThat(unsafe.err()).contains("would make the cluster lose quorum");
 
         Command.Result refused = resize(List.of(0, 2), "--shrink-from=3", "--timeout=1");
         assertThat(refused.exit()).isEqualTo(1);
@@ -136,7 +136,7 @@ class ManagedClusterTest {
         restoreIfLost(1);
         restoreIfLost(0);
         assertThat(node(0).awaitExit(Machines.LIMIT)).isZero();
-        assertThat(node(0).logText()).contains("this node has data");
+        assertThat(node(0).logText()).contains("this node already has data");
         awaitLog(1, "n0 does not respond");
         assertThat(directory.resolve("n1/data")).doesNotExist();
 
@@ -163,16 +163,16 @@ class ManagedClusterTest {
 
     @Test
     void needsNoClusterUnlessItShrinks() {
-        assertThat(resize(3, "--shrink-from=3").orThrow().out()).contains("does not shrink");
+        assertThat(resize(3, "--shrink-from=3").orThrow().out()).contains("is not shrinking");
         assertThat(resize(3, "--shrink-from=$(REPLICAS)", "--before-restart").orThrow().out())
-                .contains("no member runs yet");
+                .contains("no member is running yet");
     }
 
     @Test
     @Tag("faults")
     void allowsTheRestartOfAClusterThatIsDown() {
         assertThat(resize(3, "--shrink-from=3", "--before-restart").orThrow().out())
-                .contains("whether the cluster has a majority", "done");
+                .contains("whether the cluster regains quorum", "done");
     }
 
     private Command.Result client(String password, String... arguments) {

@@ -324,7 +324,7 @@ class MembersTest {
         assertThat(left).extracting(Member::getName).containsExactlyInAnyOrder("n2", "n3", "n4");
         assertThat(members(lattice, 2, true)).isEqualTo(left);
         assertThat(members(lattice, 3, true)).isEqualTo(left);
-        assertThat(lattice.process(0).logText()).contains("cluster.peers names no other node");
+        assertThat(lattice.process(0).logText()).contains("cluster.peers lists no other node");
         lattice.restart(0);
         assertThat(lattice.process(0).awaitExit(Machines.LIMIT)).isEqualTo(1);
         assertThat(lattice.process(0).logText()).contains("was removed from the cluster");

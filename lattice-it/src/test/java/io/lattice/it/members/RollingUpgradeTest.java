@@ -85,7 +85,7 @@ class RollingUpgradeTest {
         assertThat(nodes.process(0).awaitExit(Machines.LIMIT)).isNotZero();
         assertThat(nodes.process(0).logText())
                 .contains("the cluster was upgraded")
-                .contains("this version of Lattice knows up to " + FeatureLevel.own());
+                .contains("this version of Lattice supports only up to " + FeatureLevel.own());
         Set<String> keys = keys(1);
         nodes.restart(0, newer);
         nodes.awaitReady(0);

@@ -352,7 +352,7 @@ class RecoverCommandTest {
         IntStream.range(0, 3).forEach(cluster::awaitReady);
 
         assertThat(grown.lattice("node", "add", "n4", "127.0.0.1:" + Ports.free()).err())
-                .contains("found the node n4 at");
+                .contains("node n4 is already registered at");
         follow(advice(3, NEW_ADDRESS).getChoices(0));
         awaitServed("first");
     }

@@ -38,7 +38,7 @@ class DamagedNodeTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String REFUSED =
-            "UNAVAILABLE: lattice: the store of this member is damaged: ask another one";
+            "UNAVAILABLE: lattice: the store of this member is damaged. Use another endpoint.";
 
     /// The members compare their data often, which must raise no alarm.
     private static final String SETTINGS =

@@ -61,11 +61,11 @@ class ClosedClusterTest {
                 .contains("Warning: The cluster is open");
         assertThat(operator.lattice("cluster close --admin=client").err())
                 .contains(
-                        "administrators [\"client\"], which leave out the caller's own certificate")
+                        "administrators [\"client\"] do not include your own certificate")
                 .doesNotContain("warning");
         assertThat(stranger.get(1)).isEmpty();
         assertThat(operator.lattice("cluster close --admin=operator,client").orThrow().err())
-                .contains("locked out");
+                .contains("locks out the default tenant's clients");
     }
 
     private static Certified customer(String name) {
@@ -147,19 +147,19 @@ class ClosedClusterTest {
                                         GroupsGrpc.newBlockingStub(channel)
                                                 .readCatalog(
                                                         ReadCatalogRequest.getDefaultInstance())))
-                .hasMessageContaining("valid for no node's address");
+                .hasMessageContaining("not valid for the address of any of its nodes");
         GreetRequest curious = GreetRequest.newBuilder().setRemembered(true).build();
         assertThatThrownBy(() ->
                         stranger.callPort(
                                 0,
                                 grown.cluster().node(0).raftPort(),
                                 channel -> GroupsGrpc.newBlockingStub(channel).recall(curious)))
-                .hasMessageContaining("valid for no node's address");
-        assertThatThrownBy(greet).hasMessageContaining("allowed a node's");
+                .hasMessageContaining("not valid for the address of any of its nodes");
+        assertThatThrownBy(greet).hasMessageContaining("Use a node's certificate");
         assertThat(operator.lattice("tenant set posing --identity=localhost").err())
-                .contains("which a node's certificate has");
+                .contains("because a node's certificate has it");
         operator.lattice("tenant set posing --identity=successor").orThrow();
-        assertThatThrownBy(greet).hasMessageContaining("allowed a node's");
+        assertThatThrownBy(greet).hasMessageContaining("Use a node's certificate");
     }
 
     @Test
@@ -235,7 +235,7 @@ class ClosedClusterTest {
         operator.lattice("tenant set default --reset=identity").orThrow();
 
         assertThat(whileOpen).containsExactly("", DENIED, "200", "200", "403");
-        assertThat(closed.err()).containsPattern("cuts off .*stranger").doesNotContain("operator");
+        assertThat(closed.err()).containsPattern("will cut off .*stranger").doesNotContain("operator");
         assertThat(stranger.get(1)).isEqualTo(DENIED);
     }
 

@@ -86,7 +86,7 @@ class ClusterLivesTest {
         assertThatThrownBy(() -> grown.createTenant("early", "g1"))
                 .hasMessageContaining("lattice catalog rebuild");
         assertThat(grown.lattice("catalog", "rebuild", "--from-node=n9", "--yes").err())
-                .contains("allowed one of [n2]");
+                .contains("nodes with a conflicting catalog, [n2]");
         assertThat(grown.lattice("catalog", "rebuild", "--from-node=n2", "--yes").orThrow().out())
                 .contains("/clustor/v1/tenants/");
     }
@@ -108,7 +108,7 @@ class ClusterLivesTest {
         drill.startNode(1);
         drill.awaitReady(0);
 
-        awaitLog(copy, 1, "found another process at");
+        awaitLog(copy, 1, "another process responds at");
         assertThatThrownBy(() -> copy.put(0, "acme", "key", "drill"))
                 .hasMessageContaining("reaches no member");
         assertThat(copy.describe().getNodesList())
@@ -159,7 +159,7 @@ class ClusterLivesTest {
         }
         nodes.startAll();
         drill.startNode(0);
-        awaitLog(copy, 0, "a copy of those of the running node n1");
+        awaitLog(copy, 0, "a copy of those of node n1, which is still running");
         drill.takeDown(0);
 
         nodes.takeDown(1);
@@ -172,7 +172,7 @@ class ClusterLivesTest {
                         .replaceFirst(
                                 "(raft_address = .*):\\d+", "$1:" + nodes.node(1).raftPort()));
         drill.startNode(1);
-        awaitLog(copy, 1, "found that no node reaches it");
+        awaitLog(copy, 1, "the other nodes cannot reach");
     }
 
     @Test
@@ -188,12 +188,12 @@ class ClusterLivesTest {
         Files.move(earlier, data(nodes, 0));
         nodes.startNode(0);
         nodes.awaitReady(0);
-        awaitLog(grown, 0, "keeps that copy");
+        awaitLog(grown, 0, "keeps using its copy");
 
         List<String> throughFirst = new ArrayList<>(Tools.lattice());
         throughFirst.addAll(List.of("backup", "now", "--endpoints=" + nodes.clientUrl(0)));
         assertThat(Command.run(GrownCluster.LIMIT, throughFirst).err())
-                .containsPattern("_catalog.* are not backed up");
+                .containsPattern("_catalog.* were not backed up");
         assertThat(grown.lattice("catalog", "rebuild", "--keep", "--yes").orThrow().out())
                 .contains("/clustor/v1/tenants/later");
 
@@ -218,7 +218,7 @@ class ClusterLivesTest {
         nodes.startNode(0);
         nodes.startNode(1);
 
-        awaitLog(grown, 1, "keeps that copy");
+        awaitLog(grown, 1, "keeps using its copy");
         awaitValue(grown, 1, "acme", "original");
         rebuildAsAdvised();
         awaitValue(grown, 0, "acme", "original");
@@ -243,7 +243,7 @@ class ClusterLivesTest {
         nodes.startNode(0);
         nodes.awaitReady(0);
 
-        awaitLog(grown, 0, "keeps that copy");
+        awaitLog(grown, 0, "keeps using its copy");
         assertThatThrownBy(() -> grown.get(0, "mover", "key"))
                 .isInstanceOf(StatusRuntimeException.class);
         assertThat(grown.get(1, "mover", "key")).isEqualTo("after");

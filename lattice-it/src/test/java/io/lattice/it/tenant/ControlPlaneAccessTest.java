@@ -85,7 +85,7 @@ class ControlPlaneAccessTest {
 
         assertThat(stranger.get(2)).isEqualTo(DENIED);
         assertThat(operator.lattice("tenant set acme --identity=caller2").err())
-                .contains("which a node's certificate has");
+                .contains("so that node's certificate has this identity too");
     }
 
     private void aMemberThatMissesARevocationIsFencedOff() throws IOException {
@@ -119,7 +119,7 @@ class ControlPlaneAccessTest {
                         cluster.process(0)
                                 .logTail(1000)
                                 .contains(
-                                        "revoked] in a control plane that has gone back in time"));
+                                        "revoked] again. Store the document without them"));
         assertThat(revoked.get(0)).isEqualTo(DENIED);
     }
 }

@@ -152,9 +152,9 @@ class GroupRecoveryTest {
         assertThat(grown.show("reused").getDocument().getId()).isNotIn("", formerId);
         assertUnserved(1, "reused");
         awaitValue(1, "moved", "new");
-        assertThat(lattice("status").out()).contains("another owner", "a stale copy in group g2");
+        assertThat(lattice("status").out()).contains("a different tenant", "a stale copy in group g2");
         assertThat(lattice("tenant list").out())
-                .contains("another owner", "a stale copy in group g2");
+                .contains("a different tenant", "a stale copy in group g2");
         assertThatThrownBy(() -> grown.createTenant("adopted", "g1"))
                 .hasMessageContaining("--keep-data");
 
@@ -205,7 +205,7 @@ class GroupRecoveryTest {
                 .contains("in group g1 at revision 2 and in group g2 at revision 3");
         suspend("reused");
         assertThat(lattice("tenant erase reused --yes").err())
-                .contains("nothing was changed", "another owner");
+                .contains("nothing was changed", "a different tenant");
 
         lattice(advised("moved", 0)).orThrow();
         lattice(advised("moved", 0) + " --yes").orThrow();
@@ -242,26 +242,26 @@ class GroupRecoveryTest {
         cluster.takeDown(2);
         awaitValue(1, "acme", "later");
         assertThat(lattice("node remove n3").orThrow().out()).contains("is removed");
-        assertThat(lattice("node remove n3").orThrow().err()).contains("does not reach", "left/");
+        assertThat(lattice("node remove n3").orThrow().err()).contains("does not delete it there", "left/");
         for (String mistyped :
                 List.of(
                         "node remove n33",
                         "group remove g22",
                         "tenant erase acne --yes",
                         "tenant erase acne --data-in g2 --yes")) {
-            assertThatThrownBy(lattice(mistyped)::orThrow).hasMessageContaining("found the");
+            assertThatThrownBy(lattice(mistyped)::orThrow).hasMessageContaining("there is no ");
         }
 
-        assertThat(lattice("tenant erase acme --data-in g2 --yes").err()).contains("in use");
+        assertThat(lattice("tenant erase acme --data-in g2 --yes").err()).contains("while it is active");
         lattice("backup now").orThrow();
         suspend("acme");
         assertThat(lattice("tenant erase acme --data-in g2").out())
                 .contains("The backup has saved revision 1000000003.");
         lattice("tenant erase acme --data-in g2 --yes").orThrow();
-        awaitStatus("Tenant acme is not in its group");
+        awaitStatus("Tenant acme serves no clients, because its data is not in the Raft group");
         Command.Result partial = lattice("backup now");
         assertThat(partial.out()).contains("_catalog is backed up");
-        assertThat(partial.err()).contains("acme are not backed up", "lattice status");
+        assertThat(partial.err()).contains("acme were not backed up", "lattice status");
         lattice(advised("acme", 1) + " --from=" + backup).orThrow();
         lattice("tenant resume acme").orThrow();
         awaitValue(0, "acme", "later");
@@ -323,7 +323,7 @@ class GroupRecoveryTest {
         cluster.awaitReady(0);
         awaitStatus("--from-node n2");
         lattice("catalog rebuild --from-node n2 --yes").orThrow();
-        awaitStatus("does not descend");
+        awaitStatus("did not start from its backup");
     }
 
     private void restoreFirstGroup(Path directory) {
@@ -466,7 +466,7 @@ class GroupRecoveryTest {
         restartWithTables(base, Map.of("back", "a", "reused", "x", "given", "y", "rotated", "e"));
 
         assertUnserved(0, "reused");
-        awaitStatus("belongs to another owner");
+        awaitStatus("belongs to a different tenant");
         lattice(advised("given", 1)).orThrow();
         lattice(advised("reused", 0) + " --yes").orThrow();
         lattice(advised("reused", 0)).orThrow();

@@ -117,7 +117,7 @@ class GrowingClusterTest {
         assertThat(running).as("40 MB take longer to copy than a poll").isTrue();
 
         assertThatThrownBy(() -> grown.startMove("acme", "g1"))
-                .hasMessageContaining("one move at a time");
+                .hasMessageContaining("is already moving to group");
         assertThat(grown.lattice("tenant", "move", "acme", "--cancel").orThrow().out())
                 .contains("stays in group g1");
         grown.put(0, "acme", "k", "v");
@@ -148,7 +148,7 @@ class GrowingClusterTest {
             TenantDocument before = grown.show("acme").getDocument();
 
             assertThatThrownBy(() -> grown.startMove("acme", "g2"))
-                    .hasMessageContainingAll("group g2 has no room", "free bytes on node n2");
+                    .hasMessageContainingAll("not enough disk space in group g2: node n2 has", "bytes free");
             assertThat(grown.show("acme").getDocument()).isEqualTo(before);
             grown.cluster().close();
         } finally {

@@ -46,7 +46,7 @@ class MissedRevocationTest {
         Command.Result untold = operator.lattice("tenant set acme --identity=kept");
         assertThat(untold.exit()).isEqualTo(1);
         assertThat(untold.err())
-                .contains(cluster.node(member).name(), "group g2 could not record it");
+                .contains(cluster.node(member).name(), "Group g2 could not enforce it");
         grown.await("a member knows the change", () -> revoked.get(1).equals(DENIED));
         cluster.takeDown(0);
         cluster.startNode(member);

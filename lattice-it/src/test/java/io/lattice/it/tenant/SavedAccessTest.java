@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A cluster that knows less than its backup admits nobody whom that refuses.
+/// A cluster that lacks data that the backup has than its backup admits nobody whom that refuses.
 @Tag("faults")
 class SavedAccessTest {
 
@@ -121,7 +121,7 @@ class SavedAccessTest {
             assertThat(List.of(customer.get(0), stranger.get(0), renewed.get(0)))
                     .containsExactly(DENIED, DENIED, "old");
             assertThat(operator.lattice("backup now").err())
-                    .contains("knows less", "_catalog up to revision");
+                    .contains("lacks data that the backup has", "_catalog up to revision");
         }
     }
 }

@@ -105,7 +105,7 @@ class TenantCommandsTest {
         assertThat(grown.lattice("tenant", "list").orThrow().out())
                 .containsPattern("acme +g2 +serving +2 ");
         assertRefused(
-                grown.lattice("tenant", "erase", "acme", "--yes"), "found the tenant acme in use");
+                grown.lattice("tenant", "erase", "acme", "--yes"), "cannot erase tenant acme, because it is not suspended");
 
         grown.lattice("tenant", "suspend", "acme").orThrow();
         assertRefused(() -> grown.get(1, "acme", "k"), Status.Code.PERMISSION_DENIED, "not active");
@@ -191,49 +191,49 @@ class TenantCommandsTest {
         assertRefused(
                 () -> grown.createTenant("new", "g9"),
                 Status.Code.NOT_FOUND,
-                "found the group \"g9\"; allowed g1, g2");
+                "there is no group \"g9\". The groups are g1, g2");
         assertRefused(
                 () -> grown.createTenant("old", "g2"),
                 Status.Code.ALREADY_EXISTS,
-                "which a tenant has");
+                "tenant old already exists");
         assertRefused(
                 () -> grown.createTenant("a/b", ""),
                 Status.Code.INVALID_ARGUMENT,
-                "allowed 1 to 63 letters");
+                "expected 1 to 63 letters");
         assertRefused(
                 () -> grown.createTenant("_catalog", ""),
                 Status.Code.INVALID_ARGUMENT,
-                "allowed 1 to 63 letters");
-        assertRefused(() -> grown.startMove("old", "g9"), Status.Code.NOT_FOUND, "allowed g1, g2");
+                "expected 1 to 63 letters");
+        assertRefused(() -> grown.startMove("old", "g9"), Status.Code.NOT_FOUND, "The groups are g1, g2");
         assertRefused(
                 () -> grown.startMove("nobody", "g2"),
                 Status.Code.NOT_FOUND,
-                "found the tenant \"nobody\"");
+                "there is no tenant \"nobody\"");
         assertRefused(
                 () -> grown.admin(1).updateTenant(regroup.build()),
                 Status.Code.INVALID_ARGUMENT,
-                "found the setting \"group\"");
+                "\"group\" is not a tenant setting");
         assertRefused(
                 () -> grown.admin(1).updateTenant(negative.build()),
                 Status.Code.INVALID_ARGUMENT,
-                "found -1; allowed 0 to");
+                "invalid value -1: expected 0 to");
         assertRefused(
                 () -> grown.admin(1).eraseTenant(TenantName.newBuilder().setName("old").build()),
                 Status.Code.FAILED_PRECONDITION,
-                "in use");
+                "while it is active");
         assertRefused(
                 () -> AdminGrpc.newBlockingStub(grown.channel(1, "old")).listTenants(list),
                 Status.Code.PERMISSION_DENIED,
                 "concerns all tenants");
         assertRefused(
                 grown.lattice("tenant", "suspend", "default"),
-                "through which administrators reach the cluster");
-        assertRefused(grown.lattice("node", "add", "n2", "127.0.0.1:1"), "found the node n2 at");
+                "administrators reach the cluster through it");
+        assertRefused(grown.lattice("node", "add", "n2", "127.0.0.1:1"), "node n2 is already registered at");
         assertRefused(
                 grown.lattice("group", "create", "g3", "--nodes", "n1,n9"),
-                "found the node \"n9\"; allowed n1, n2, n3");
+                "there is no available node \"n9\". The available nodes are n1, n2, n3");
         assertThat(grown.lattice("tenant", "create", "new", "--stored-bytes", "much").err())
-                .contains("allowed a size such as");
+                .contains("expected a size such as");
 
         assertThat(grown.admin(0).listTenants(list).getTenantsList())
                 .extracting(TenantStatus::getDocument)

@@ -120,8 +120,8 @@ class EncryptionCommandsTest {
         base(TIMELINE, 2, active);
         Path needing = base(new TimelineId("other", EARLIER.id()), 1, old);
         assertNotRetired(old, "objects need it");
-        assertNotRetired(active, "found the active key");
-        assertNotRetired("0000000000000000", "found no key 0000000000000000");
+        assertNotRetired(active, "is the active key");
+        assertNotRetired("0000000000000000", "there is no key 0000000000000000");
 
         Files.delete(needing);
 
