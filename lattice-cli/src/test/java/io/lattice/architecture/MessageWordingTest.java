@@ -2,13 +2,13 @@ package io.lattice.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Objects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -68,7 +68,9 @@ class MessageWordingTest {
         Map<String, Path> searched = searchedPhrases(sources());
 
         assertThat(searched.keySet())
-                .as("use a type, a field or a RefusalCause instead of a message's words: %s", searched)
+                .as(
+                        "use a type, a field or a RefusalCause instead of a message's words: %s",
+                        searched)
                 .containsExactlyInAnyOrderElementsOf(FIXED_PHRASES);
     }
 
@@ -87,7 +89,8 @@ class MessageWordingTest {
         sources.forEach((file, source) ->
                 CONSTANT.matcher(source)
                         .results()
-                        .forEach(it -> constants.put(nameOf(file) + "." + it.group(1), it.group(2))));
+                        .forEach(it ->
+                                constants.put(nameOf(file) + "." + it.group(1), it.group(2))));
         Map<String, Path> phrases = new TreeMap<>();
         sources.forEach((file, source) -> {
             for (Matcher search = SEARCH.matcher(source); search.find(); ) {
@@ -95,8 +98,7 @@ class MessageWordingTest {
                 String phrase =
                         search.group(1) != null
                                 ? search.group(1)
-                                : constants.getOrDefault(
-                                        owner + "." + search.group(3), "");
+                                : constants.getOrDefault(owner + "." + search.group(3), "");
                 if (PROSE.matcher(phrase).find()) {
                     phrases.put(phrase, file.getFileName());
                 }
@@ -112,7 +114,8 @@ class MessageWordingTest {
     private static Map<Path, String> sources() throws IOException {
         Map<Path, String> sources = new TreeMap<>();
         for (String module : MODULES) {
-            try (Stream<Path> files = Files.walk(Path.of("..", "lattice-" + module, "src/main/java"))) {
+            try (Stream<Path> files =
+                    Files.walk(Path.of("..", "lattice-" + module, "src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     sources.put(file, Files.readString(file));
                 }

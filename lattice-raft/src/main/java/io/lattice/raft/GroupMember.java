@@ -393,7 +393,9 @@ public final class GroupMember {
             requireNotStopping();
             stateMachine.expectNoClose();
             view.open(started);
-            handle.proposer().start(e -> host.fatal().accept("the thread that proposes writes has failed", e));
+            handle.proposer()
+                    .start(e ->
+                            host.fatal().accept("the thread that proposes writes has failed", e));
         }
     }
 

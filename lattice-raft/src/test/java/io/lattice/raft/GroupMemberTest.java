@@ -393,7 +393,9 @@ class GroupMemberTest {
             await().atMost(LIMIT)
                     .until(() ->
                             node.fatal().stream()
-                                    .anyMatch(f -> f.startsWith("the Raft library (Ratis) shut down the group unexpectedly")));
+                                    .anyMatch(f ->
+                                            f.startsWith(
+                                                    "the Raft library (Ratis) shut down the group unexpectedly")));
         }
     }
 

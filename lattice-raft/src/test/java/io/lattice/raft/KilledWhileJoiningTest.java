@@ -143,7 +143,8 @@ class KilledWhileJoiningTest {
                             1_000);
 
             await().atMost(LIMIT)
-                    .until(() -> lines.countWith("cannot join the group: " + real + " answers at ") > 0);
+                    .until(() ->
+                            lines.countWith("cannot join the group: " + real + " answers at ") > 0);
             await().atMost(LIMIT)
                     .until(() ->
                             lines.count(line ->

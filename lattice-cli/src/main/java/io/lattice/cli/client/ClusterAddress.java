@@ -73,7 +73,8 @@ public record ClusterAddress(
         try {
             return CommandTls.context(ca, certificate, key, transport.verifies());
         } catch (IllegalArgumentException | IOException e) {
-            throw new IOException(name + ": cannot load the TLS certificates: " + e.getMessage(), e);
+            throw new IOException(
+                    name + ": cannot load the TLS certificates: " + e.getMessage(), e);
         }
     }
 }

@@ -436,7 +436,8 @@ public final class EtcdClient implements AutoCloseable {
     public EtcdException failure(Status status, @Nullable Throwable cause) {
         if (status.getCode() == Status.Code.UNIMPLEMENTED
                 && endpoints.get(current).lacksHealthCheck()) {
-            Status mistake = Status.FAILED_PRECONDITION.withCause(new Mistakes.NoClientPortException());
+            Status mistake =
+                    Status.FAILED_PRECONDITION.withCause(new Mistakes.NoClientPortException());
             return failure(mistake.withDescription(Mistakes.lasting(mistake)), cause);
         }
         String text =

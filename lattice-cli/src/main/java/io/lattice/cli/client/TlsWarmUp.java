@@ -28,7 +28,8 @@ public final class TlsWarmUp {
             keys.generateKeyPair();
             KeyPairGenerator.getInstance("X25519").generateKeyPair();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime lacks an algorithm that TLS needs", e);
+            throw new IllegalStateException(
+                    "this Java runtime lacks an algorithm that TLS needs", e);
         }
     }
 }

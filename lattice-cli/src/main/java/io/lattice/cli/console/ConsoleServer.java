@@ -146,7 +146,9 @@ final class ConsoleServer implements AutoCloseable {
             fail(
                     exchange,
                     HttpURLConnection.HTTP_ENTITY_TOO_LARGE,
-                    "the request is larger than the console's limit of " + BODY_BYTES_MAX + " bytes");
+                    "the request is larger than the console's limit of "
+                            + BODY_BYTES_MAX
+                            + " bytes");
             return;
         }
         Lines lines = new Lines(exchange);

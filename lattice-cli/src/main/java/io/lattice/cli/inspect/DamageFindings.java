@@ -24,7 +24,8 @@ record DamageFindings(FindingList findings) {
                                     : "Wait for the repair, which needs a leader with an intact store. If no voter has one, save the keys that can still be read, and restore a backup."
                                             + RUNBOOK;
                     case "failing" ->
-                            "Fix the cause of the failed repair. The node then tries again automatically." + RUNBOOK;
+                            "Fix the cause of the failed repair. The node then tries again automatically."
+                                    + RUNBOOK;
                     case "off" ->
                             manualRepair(voters, down)
                                     + " The node also repairs itself if you restart it with raft.self_repair = true.";

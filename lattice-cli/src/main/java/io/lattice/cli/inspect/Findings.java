@@ -1,6 +1,5 @@
 package io.lattice.cli.inspect;
 
-import io.lattice.raft.RefusalCause;
 import io.grpc.Status;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.Table;
@@ -12,6 +11,7 @@ import io.lattice.proto.console.NodeView;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.MemberReport;
 import io.lattice.proto.inspect.NodeReport;
+import io.lattice.raft.RefusalCause;
 import io.lattice.server.time.Durations;
 import io.lattice.statemachine.txn.Refusal;
 import java.time.Duration;
@@ -72,7 +72,8 @@ final class Findings {
             EtcdException failure = answer.failure();
             if (failure != null && RefusalCause.UNREACHED_GROUP.explains(failure)) {
                 findings.problem(
-                        "The Raft group of your tenant seems to be down (%s).".formatted(answer.describe()),
+                        "The Raft group of your tenant seems to be down (%s)."
+                                .formatted(answer.describe()),
                         "Start the nodes of that group, or add them to --endpoints.");
                 return true;
             }
@@ -128,7 +129,8 @@ final class Findings {
                             .formatted(rivals.getFirst()));
         } else if (lives.size() > 1) {
             findings.problem(
-                    "The nodes belong to different copies of the cluster. By incarnation, they are %s.".formatted(lives),
+                    "The nodes belong to different copies of the cluster. By incarnation, they are %s."
+                            .formatted(lives),
                     "Each copy is a separate cluster. It comes from a restore, a forced recovery, or nodes that first started without cluster.peers. Give clients and --endpoints the nodes of only one.");
         } else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
             findings.problem(

@@ -78,7 +78,8 @@ record LinkFindings(ClusterViewOrBuilder view, FindingList findings) {
         long fastestMs = link.getFastestMicros() / 1_000;
         if (ROUND_TRIPS_PER_ELECTION * fastestMs > vitals.getElectionTimeoutMs()) {
             findings.warning(
-                    "A network round trip between %s takes %d ms, which is too long for the election timeout.".formatted(ends, fastestMs),
+                    "A network round trip between %s takes %d ms, which is too long for the election timeout."
+                            .formatted(ends, fastestMs),
                     "Check the network. If this latency is normal for these nodes, set raft.election_timeout_min_ms to more than ten times the round trip.");
             return true;
         }

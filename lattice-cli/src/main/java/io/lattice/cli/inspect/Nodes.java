@@ -285,7 +285,8 @@ public final class Nodes implements AutoCloseable {
             }
         }
         if (clusterNodes > covered.size()) {
-            missing.add("nodes outside the tenant's Raft group, unless you add them to --endpoints");
+            missing.add(
+                    "nodes outside the tenant's Raft group, unless you add them to --endpoints");
         }
         return missing;
     }

@@ -63,7 +63,8 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                         findings.warning(
                                 "At its recent rate of growth, tenant %s reaches its storage quota in %s."
                                         .formatted(tenant.getName(), FindingList.time(seconds)),
-                                usageAdvice(tenant) + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`."));
+                                usageAdvice(tenant)
+                                        + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`."));
     }
 
     void checkAlarms(TenantReport tenant) {
@@ -77,8 +78,10 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
         if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
             findings.problem(
                     "LatticeNoSpace",
-                    "Tenant %s is full (alarm NOSPACE), and its writes are refused.".formatted(tenant.getName()),
-                    usageAdvice(tenant) + " Free space and disarm the alarm as docs/free-space.md describes.");
+                    "Tenant %s is full (alarm NOSPACE), and its writes are refused."
+                            .formatted(tenant.getName()),
+                    usageAdvice(tenant)
+                            + " Free space and disarm the alarm as docs/free-space.md describes.");
         } else if (tenant.getQuotaBytes() > 0
                 && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
             findings.warning(
@@ -87,7 +90,8 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                                     tenant.getName(),
                                     Table.bytes(tenant.getStoredBytes()),
                                     Table.limit(tenant.getQuotaBytes())),
-                    usageAdvice(tenant) + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`.");
+                    usageAdvice(tenant)
+                            + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`.");
         }
     }
 
@@ -175,7 +179,8 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                 String text =
                         "Node %s has no backup.to in its configuration, so its groups are not backed up while it leads them."
                                 .formatted(report.getNode());
-                String advice = "Copy the section `backup` from the other nodes' configuration, and restart the node.";
+                String advice =
+                        "Copy the section `backup` from the other nodes' configuration, and restart the node.";
                 boolean leads =
                         report.getGroupsList().stream()
                                 .anyMatch(group -> group.getLeader().equals(report.getNode()));

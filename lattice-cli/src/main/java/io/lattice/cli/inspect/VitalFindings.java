@@ -131,7 +131,8 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                             "Renew the certificate, and replace its files. The node reloads them without a restart, and logs it if that fails.";
                     case CA ->
                             "Replace the CA as docs/security.md describes. If nothing uses this CA any more, remove it from the CA file.";
-                    case CLIENT -> "Give the client a new certificate. It cannot open new connections with an expired one.";
+                    case CLIENT ->
+                            "Give the client a new certificate. It cannot open new connections with an expired one.";
                 };
         boolean stopsCluster = certificate.getKind() != ExpiringCertificate.Kind.CLIENT;
         findings.add(

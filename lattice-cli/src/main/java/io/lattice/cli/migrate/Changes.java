@@ -97,7 +97,9 @@ final class Changes implements AutoCloseable {
         return response.getCompactRevision() > 0
                 ? cluster.failure(
                         Status.OUT_OF_RANGE.withDescription("it has been compacted"), null)
-                : new IOException("the old cluster (--from) cancelled the watch for its changes: " + response.getCancelReason());
+                : new IOException(
+                        "the old cluster (--from) cancelled the watch for its changes: "
+                                + response.getCancelReason());
     }
 
     @Override

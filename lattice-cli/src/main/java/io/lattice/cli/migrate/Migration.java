@@ -73,8 +73,7 @@ public final class Migration implements AutoCloseable {
         String origin = "cluster %x at %s".formatted(id, endpoints);
         KeyWriter writer = KeyWriter.open(to, origin, overwrite);
         requireTwoClusters(writer);
-        out.println(
-                "not copied: the keys' revisions, versions and history, and users and roles");
+        out.println("not copied: the keys' revisions, versions and history, and users and roles");
         boolean done = false;
         while (!done) {
             try {
@@ -94,7 +93,8 @@ public final class Migration implements AutoCloseable {
     private void requireTwoClusters(KeyWriter writer) throws IOException, InterruptedException {
         RangeResponse marked = from.range(RangeRequest.newBuilder().setKey(KeyWriter.MARK));
         if (marked.getKvsCount() > 0 && writer.hasWritten(marked.getKvs(0))) {
-            throw new IOException("--from and --to are the same cluster. Pass the endpoints of the new cluster to --to.");
+            throw new IOException(
+                    "--from and --to are the same cluster. Pass the endpoints of the new cluster to --to.");
         }
     }
 

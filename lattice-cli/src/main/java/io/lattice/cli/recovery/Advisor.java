@@ -32,8 +32,7 @@ record Advisor(
         SurveyedCluster cluster = groups.getFirst().cluster();
         groups.forEach(this::describe);
         Maps.filterValues(cluster.nodes(), node -> !node.getDamage().isEmpty())
-                .forEach(
-                        (id, node) -> say("The data of %s is unusable: %s", id, node.getDamage()));
+                .forEach((id, node) -> say("The data of %s is unusable: %s", id, node.getDamage()));
         advice.addAllFindings(cluster.obstacles());
         List<SurveyedGroup> failed = new ArrayList<>(groups);
         failed.removeIf(SurveyedGroup::isServed);
@@ -76,7 +75,9 @@ record Advisor(
         group.leaders().forEach(it -> say("Group %s serves, and %s leads it.", name, it.name()));
         group.moved()
                 .forEach((id, to) ->
-                        say("Node %s has moved to %s, but the group still uses its old address.", id, to));
+                        say(
+                                "Node %s has moved to %s, but the group still uses its old address.",
+                                id, to));
         String self = group.cluster().self();
         Map<String, String> members = group.members(null);
         Sets.filter(members.keySet(), id -> group.isUnknown(id) && group.node(id).getRunning())

@@ -58,7 +58,8 @@ record ChoiceWriter(
         }
         if (group.needsTakeOver(leader)) {
             choice.setKind(Kind.TAKE_OVER).addSteps(backUp(true));
-            choice.setCondition("this cluster is not a copy for a restore drill, and no other cluster needs this backup");
+            choice.setCondition(
+                    "this cluster is not a copy for a restore drill, and no other cluster needs this backup");
             choice.addAllLosses(unreadBackup ? List.of(UNREAD) : List.of());
         }
         return choice;

@@ -88,7 +88,8 @@ public final class Resize implements AutoCloseable {
         for (URI url : missing) {
             if (seen.contains(url)) {
                 // Adding it again would undo a later shrink, whose nodes are about to be stopped.
-                throw new IOException(url + " was removed while this command ran, so it adds no more members");
+                throw new IOException(
+                        url + " was removed while this command ran, so it adds no more members");
             }
         }
         wanted.stream().filter(url -> !missing.contains(url)).forEach(seen::add);
@@ -153,7 +154,8 @@ public final class Resize implements AutoCloseable {
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
                 throw new IOException(
-                        "the resize has not finished after %d s. Its last state was: %s".formatted(timeout.toSeconds(), reported));
+                        "the resize has not finished after %d s. Its last state was: %s"
+                                .formatted(timeout.toSeconds(), reported));
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }

@@ -43,7 +43,8 @@ final class RestartCheck {
                 lostNanos = System.nanoTime();
             }
             return System.nanoTime() - lostNanos < OUTAGE_NANOS
-                    ? Optional.of("most members are not healthy; waiting to see whether the cluster regains quorum")
+                    ? Optional.of(
+                            "most members are not healthy; waiting to see whether the cluster regains quorum")
                     : Optional.empty();
         }
         lostNanos = null;

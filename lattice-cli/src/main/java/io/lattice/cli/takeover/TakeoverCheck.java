@@ -55,7 +55,8 @@ public final class TakeoverCheck {
         try {
             if (!(EtcdCommandLine.read(options, environment, Path.of("").toAbsolutePath(), scratch)
                     instanceof EtcdCommandLine.Start start)) {
-                problem("etcd's options include --help or --version, so there is nothing to check. After --, pass the options that etcd runs with.");
+                problem(
+                        "etcd's options include --help or --version, so there is nothing to check. After --, pass the options that etcd runs with.");
             } else if (start.etcd().isEmpty()) {
                 problem(
                         "there is no readable etcd data in %s. Set --data-dir to the data directory of the running member, and run the check as the user that runs etcd."

@@ -53,7 +53,8 @@ final class AccessWarnings {
                                     .describeAccess(request)));
         } catch (EtcdException e) {
             err.println(
-                    "lattice: warning: the change was made, but the cluster's access rules could not be checked afterwards: " + e.getMessage());
+                    "lattice: warning: the change was made, but the cluster's access rules could not be checked afterwards: "
+                            + e.getMessage());
             return Optional.empty();
         }
     }

@@ -88,7 +88,9 @@ final class AdoptStatusCommand extends ClusterCommand {
                     Moments.format(adoption.getRelayedSecond()));
         }
         if (report.getCurrentSecond() > 0 && attempt.getStage() != SwitchAttempt.Stage.DONE) {
-            out.printf("Lag:     the copy has everything that etcd had %d s ago%n", status.getLagSeconds());
+            out.printf(
+                    "Lag:     the copy has everything that etcd had %d s ago%n",
+                    status.getLagSeconds());
         }
         if (report.hasComparison()) {
             HashComparison last = report.getComparison();
@@ -131,11 +133,13 @@ final class AdoptStatusCommand extends ClusterCommand {
                     .formatted(
                             status.getSwitchable()
                                     ? "A switch is safe"
-                                    : "A switch is not safe: " + TenantText.clause(status.getBypass()));
+                                    : "A switch is not safe: "
+                                            + TenantText.clause(status.getBypass()));
         }
         return switch (status.getState()) {
             case NONE ->
-                    "Tenant %s is not replicating from an etcd cluster.".formatted(status.getTenant())
+                    "Tenant %s is not replicating from an etcd cluster."
+                                    .formatted(status.getTenant())
                             + (status.getClosed() ? " " + AdoptCancelCommand.CLOSED : "");
             case CANCELLING -> "The copy is being deleted.";
             case STOPPED ->

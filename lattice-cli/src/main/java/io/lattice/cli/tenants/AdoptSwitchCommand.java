@@ -25,7 +25,8 @@ final class AdoptSwitchCommand extends AdminCommand {
 
     @Option(
             names = "--force",
-            description = "Switch even if some clients still connect to etcd directly, or if that cannot be checked.")
+            description =
+                    "Switch even if some clients still connect to etcd directly, or if that cannot be checked.")
     private boolean force;
 
     AdoptSwitchCommand(Map<String, String> environment) {

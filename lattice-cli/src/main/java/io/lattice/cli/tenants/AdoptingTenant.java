@@ -11,7 +11,8 @@ final class AdoptingTenant {
     @Option(
             names = "--tenant",
             paramLabel = "NAME",
-            description = "The tenant that holds the copy (default: the tenant that your connection belongs to).")
+            description =
+                    "The tenant that holds the copy (default: the tenant that your connection belongs to).")
     private String name = "";
 
     String name() {

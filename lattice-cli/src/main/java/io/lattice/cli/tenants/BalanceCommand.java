@@ -16,7 +16,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "balance",
         sortOptions = false,
-        description = {"Move tenants, one at a time, until all Raft groups store about the same amount of data."})
+        description = {
+            "Move tenants, one at a time, until all Raft groups store about the same amount of data."
+        })
 final class BalanceCommand extends AdminCommand {
     @Option(names = "--dry-run", description = "Show the planned moves without making them.")
     private boolean dryRun;
@@ -59,7 +61,8 @@ final class BalanceCommand extends AdminCommand {
         }
         if (failed > 0) {
             throw new IOException(
-                    "%d of %d tenant moves failed. The warnings above give the reasons.".formatted(failed, plan.getMovesCount()));
+                    "%d of %d tenant moves failed. The warnings above give the reasons."
+                            .formatted(failed, plan.getMovesCount()));
         }
     }
 

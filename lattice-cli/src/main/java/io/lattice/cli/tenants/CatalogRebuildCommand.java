@@ -26,7 +26,9 @@ final class CatalogRebuildCommand extends AdminCommand {
                     "Replace the catalog with this node's copy. `lattice status` names the node.")
     private String node = "";
 
-    @Option(names = "--keep", description = "Keep the catalog, and replace the nodes' copies with it.")
+    @Option(
+            names = "--keep",
+            description = "Keep the catalog, and replace the nodes' copies with it.")
     private boolean keep;
 
     @Mixin private Confirmation confirmation = new Confirmation();
@@ -38,7 +40,8 @@ final class CatalogRebuildCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         if (keep != node.isEmpty()) {
-            throw misused("pass either --from-node NODE to use that node's copy of the catalog, or --keep to keep the current catalog, but not both");
+            throw misused(
+                    "pass either --from-node NODE to use that node's copy of the catalog, or --keep to keep the current catalog, but not both");
         }
         // The conflict is what keeps the nodes in different lives.
         cluster.allowSeveralLives();

@@ -73,10 +73,14 @@ final class ClusterCloseCommand extends AdminCommand {
 
     private void confirm(ConnectedClients cutOff) throws IOException {
         for (String name : cutOff.getNamesList()) {
-            err().println("lattice: warning: closing the cluster will cut off the connected client " + name);
+            err().println(
+                            "lattice: warning: closing the cluster will cut off the connected client "
+                                    + name);
         }
         for (String node : cutOff.getSilentNodesList()) {
-            err().printf("lattice: warning: node %s did not report its connected clients, so closing the cluster may cut off more clients than are listed here%n", node);
+            err().printf(
+                            "lattice: warning: node %s did not report its connected clients, so closing the cluster may cut off more clients than are listed here%n",
+                            node);
         }
         err().println(
                         "lattice: warning: closing the cluster locks out the default tenant's clients, unless you list their certificates with `lattice tenant set default --identity`. To undo it, run `lattice cluster open`.");

@@ -29,7 +29,8 @@ final class GroupRemoveCommand extends AdminCommand {
     @Option(
             names = "--to",
             paramLabel = "GROUP",
-            description = "With --lost: the group that gets those tenants (default: the one with the least data).")
+            description =
+                    "With --lost: the group that gets those tenants (default: the one with the least data).")
     private String to = "";
 
     @Mixin private Confirmation confirmation = new Confirmation();

@@ -31,6 +31,8 @@ final class GroupSetCommand extends AdminCommand {
         do {
             response = cluster.admin(admin -> admin.updateGroup(request));
         } while (waitsFor(response.getWaitingFor()));
-        say(response, "group %s now runs on %s".formatted(group, String.join(", ", voters.nodes())));
+        say(
+                response,
+                "group %s now runs on %s".formatted(group, String.join(", ", voters.nodes())));
     }
 }

@@ -61,10 +61,7 @@ public final class TenantCommands {
             synopsisSubcommandLabel = "COMMAND")
     private static final class CatalogParent extends ParentCommand {}
 
-    @Command(
-            name = "tenant",
-            description = "Manage tenants.",
-            synopsisSubcommandLabel = "COMMAND")
+    @Command(name = "tenant", description = "Manage tenants.", synopsisSubcommandLabel = "COMMAND")
     private static final class TenantParent extends ParentCommand {}
 
     @Command(

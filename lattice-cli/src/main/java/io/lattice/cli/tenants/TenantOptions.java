@@ -63,7 +63,8 @@ final class TenantOptions {
     @Option(
             names = "--space-recovery",
             paramLabel = "MODE",
-            description = "How the NOSPACE alarm is cleared: manual, or automatic once enough space is free.")
+            description =
+                    "How the NOSPACE alarm is cleared: manual, or automatic once enough space is free.")
     private @Nullable SpaceRecovery spaceRecovery;
 
     @Option(
@@ -127,7 +128,8 @@ final class TenantOptions {
             Duration time = Durations.parse(text);
             if (time == null) {
                 throw new CommandLine.TypeConversionException(
-                        "expected a duration such as 30s, 5m or 12h, but got \"%s\"".formatted(text));
+                        "expected a duration such as 30s, 5m or 12h, but got \"%s\""
+                                .formatted(text));
             }
             return time;
         }

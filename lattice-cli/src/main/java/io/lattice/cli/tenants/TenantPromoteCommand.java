@@ -18,7 +18,9 @@ import picocli.CommandLine.Parameters;
         })
 final class TenantPromoteCommand extends AdminCommand {
 
-    @Parameters(paramLabel = "TENANT", description = "The standby tenant, which `lattice backup follow` keeps up to date.")
+    @Parameters(
+            paramLabel = "TENANT",
+            description = "The standby tenant, which `lattice backup follow` keeps up to date.")
     private String tenant = "";
 
     @Option(

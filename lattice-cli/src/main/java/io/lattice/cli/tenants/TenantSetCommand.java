@@ -56,7 +56,8 @@ final class TenantSetCommand extends AdminCommand {
             request.addReset(path);
         }
         if (reset.isEmpty() && request.getSettings().getSerializedSize() == 0) {
-            throw misused("there is nothing to change. Pass at least one setting, such as --stored-bytes, or --reset.");
+            throw misused(
+                    "there is nothing to change. Pass at least one setting, such as --stored-bytes, or --reset.");
         }
         TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
         if (AccessChanges.changesIdentities(request.build())) {

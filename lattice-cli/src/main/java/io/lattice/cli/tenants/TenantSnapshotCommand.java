@@ -16,7 +16,10 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = "Save a tenant's data as a snapshot in etcd's format.")
 final class TenantSnapshotCommand extends MaintenanceCommand {
-    @Parameters(index = "1", paramLabel = "FILE", description = "The file to write. It must not exist yet.")
+    @Parameters(
+            index = "1",
+            paramLabel = "FILE",
+            description = "The file to write. It must not exist yet.")
     private Path file = Path.of("");
 
     TenantSnapshotCommand(Map<String, String> environment) {

@@ -49,8 +49,7 @@ public final class AddressParser {
         requireReadable("key", key);
         if ((certificate == null) != (key == null)) {
             throw misused(
-                    "%s and %s must be given together"
-                            .formatted(option("cert"), option("key")));
+                    "%s and %s must be given together".formatted(option("cert"), option("key")));
         }
         List<URI> urls =
                 urls(
@@ -87,7 +86,8 @@ public final class AddressParser {
         } catch (URISyntaxException e) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "invalid value \"%s\" for %s: expected host:port, http://host:port or https://host:port".formatted(text, option),
+                    "invalid value \"%s\" for %s: expected host:port, http://host:port or https://host:port"
+                            .formatted(text, option),
                     e);
         }
     }
@@ -126,7 +126,8 @@ public final class AddressParser {
     private void requireReadable(String name, @Nullable Path file) {
         if (file != null && !Files.isReadable(file)) {
             throw misused(
-                    "cannot read %s \"%s\". Check that the file exists and is readable by this user.".formatted(option(name), file));
+                    "cannot read %s \"%s\". Check that the file exists and is readable by this user."
+                            .formatted(option(name), file));
         }
     }
 

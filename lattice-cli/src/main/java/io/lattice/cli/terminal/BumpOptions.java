@@ -26,7 +26,8 @@ public final class BumpOptions {
             throw new ParameterException(
                     spec.commandLine(),
                     bump < 0
-                            ? "invalid value \"%d\" for --bump-revision: expected a number above 0".formatted(bump)
+                            ? "invalid value \"%d\" for --bump-revision: expected a number above 0"
+                                    .formatted(bump)
                             : markCompacted
                                     ? "--mark-compacted requires --bump-revision with a number above 0"
                                     : "--bump-revision requires --mark-compacted");

@@ -128,8 +128,7 @@ public final class ClusterConnection {
         String held = orVariable(token, environment, "auth-jwt-token");
         if (token != null && user != null) {
             throw new ParameterException(
-                    spec.commandLine(),
-                    "--user and --auth-jwt-token cannot be used together");
+                    spec.commandLine(), "--user and --auth-jwt-token cannot be used together");
         }
         return held != null && (token != null || name == null)
                 ? new ClusterAddress.Login.Token(held)
@@ -153,12 +152,18 @@ public final class ClusterConnection {
                     ClientValues.discover(
                             searched, orVariable(service, environment, "discovery-srv-name"), tls);
             if (found.isEmpty()) {
-                throw new ParameterException(spec.commandLine(), "--discovery-srv: the domain \"%s\" has no SRV records for %s. Check the domain, or pass --endpoints.".formatted(searched, records));
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "--discovery-srv: the domain \"%s\" has no SRV records for %s. Check the domain, or pass --endpoints."
+                                .formatted(searched, records));
             }
             return found;
         } catch (NamingException e) {
             throw new ParameterException(
-                    spec.commandLine(), "--discovery-srv: the DNS lookup of the SRV records for %s in \"%s\" failed. Check the domain and the name server, or pass --endpoints.".formatted(records, searched), e);
+                    spec.commandLine(),
+                    "--discovery-srv: the DNS lookup of the SRV records for %s in \"%s\" failed. Check the domain and the name server, or pass --endpoints."
+                            .formatted(records, searched),
+                    e);
         }
     }
 

@@ -37,7 +37,9 @@ public final class Confirmation {
     /// @throws IOException unless the answer is that name
     public void requireName(String question, String name) throws IOException {
         if (!yes && !ask(question + " ", "the name").equals(name)) {
-            throw new IOException("nothing was changed, because the name that you typed is not \"%s\"".formatted(name));
+            throw new IOException(
+                    "nothing was changed, because the name that you typed is not \"%s\""
+                            .formatted(name));
         }
     }
 

@@ -22,7 +22,8 @@ public final class OutputFormat {
     @Option(
             names = {"-w", "--write-out"},
             paramLabel = "FORMAT",
-            description = "The output format: simple, table or json. simple and table are the same.")
+            description =
+                    "The output format: simple, table or json. simple and table are the same.")
     private Format format = Format.SIMPLE;
 
     /// The standard output while it waits for its document.

@@ -33,7 +33,8 @@ public final class TransportOptions {
     @Option(
             names = "--keepalive-time",
             paramLabel = "TIME",
-            description = "How long a connection may be idle before the node is pinged (default and minimum: 10s).")
+            description =
+                    "How long a connection may be idle before the node is pinged (default and minimum: 10s).")
     private @Nullable String keepAliveTime;
 
     @Option(
@@ -45,7 +46,8 @@ public final class TransportOptions {
     @Option(
             names = "--tls-server-name",
             paramLabel = "HOST",
-            description = "The host name to expect in the servers' certificates, for example when connecting through a forwarded port.")
+            description =
+                    "The host name to expect in the servers' certificates, for example when connecting through a forwarded port.")
     private @Nullable String serverName;
 
     @Option(
@@ -55,7 +57,8 @@ public final class TransportOptions {
 
     @Option(
             names = "--insecure-transport",
-            description = "Pass --insecure-transport=false to use TLS even without --cacert or --cert.")
+            description =
+                    "Pass --insecure-transport=false to use TLS even without --cacert or --cert.")
     private @Nullable Boolean insecureTransport;
 
     /// Returns the settings, which default to etcdctl's variables in `environment`.
@@ -111,7 +114,9 @@ public final class TransportOptions {
 
         ParameterException misused(String option, String value, String expected) {
             return new ParameterException(
-                    command, "invalid value \"%s\" for --%s: expected %s".formatted(value, option, expected));
+                    command,
+                    "invalid value \"%s\" for --%s: expected %s"
+                            .formatted(value, option, expected));
         }
     }
 }

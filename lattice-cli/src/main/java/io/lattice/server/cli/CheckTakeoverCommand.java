@@ -28,7 +28,10 @@ import picocli.CommandLine.Spec;
             "Check whether a running etcd member can be migrated in place to Lattice's bin/etcd.",
             "Run it on each member, as the user that runs etcd. It does not change etcd's data."
         },
-        footer = {"", "Exit status: 0 ready (possibly with warnings), 1 a problem was found, 2 wrong usage."})
+        footer = {
+            "",
+            "Exit status: 0 ready (possibly with warnings), 1 a problem was found, 2 wrong usage."
+        })
 final class CheckTakeoverCommand implements Callable<Integer> {
     private final Map<String, String> environment;
 

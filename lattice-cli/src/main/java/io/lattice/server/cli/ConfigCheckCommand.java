@@ -73,7 +73,8 @@ final class ConfigCheckCommand implements Callable<Integer> {
                     new ConfigException.Problem(
                             file.toString(),
                             "backup.s3_credentials_path",
-                            "the file has no usable credentials (%s). It needs a section [default] with aws_access_key_id and aws_secret_access_key.".formatted(unusable)));
+                            "the file has no usable credentials (%s). It needs a section [default] with aws_access_key_id and aws_secret_access_key."
+                                    .formatted(unusable)));
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

@@ -65,7 +65,10 @@ final class CpApplyCommand implements Callable<Integer> {
             description = "Do not ask for confirmation.")
     private boolean yes;
 
-    @Option(names = "--prune", description = "Remove the tenants and groups that are not in the files from the manifest.")
+    @Option(
+            names = "--prune",
+            description =
+                    "Remove the tenants and groups that are not in the files from the manifest.")
     private boolean prune;
 
     CpApplyCommand(Map<String, String> environment) {
@@ -117,7 +120,9 @@ final class CpApplyCommand implements Callable<Integer> {
             return Main.DONE;
         }
         if (dryRun) {
-            out.printf("dry run: applying these changes would result in manifest %s%n", documents.digest());
+            out.printf(
+                    "dry run: applying these changes would result in manifest %s%n",
+                    documents.digest());
             return Main.DONE;
         }
         if (!yes && !agreed(out)) {
@@ -156,7 +161,9 @@ final class CpApplyCommand implements Callable<Integer> {
                 client.commit(reading, rests, difference.put(), difference.deleted());
         if (revision.isEmpty()) {
             throw new IOException(
-                    "someone else changed the manifest after this command read it at revision " + reading.revision() + ", so nothing was applied. Run the command again, and review the new differences.");
+                    "someone else changed the manifest after this command read it at revision "
+                            + reading.revision()
+                            + ", so nothing was applied. Run the command again, and review the new differences.");
         }
         spec.commandLine()
                 .getOut()

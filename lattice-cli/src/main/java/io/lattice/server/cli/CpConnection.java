@@ -57,7 +57,10 @@ final class CpConnection {
     @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate.")
     private @Nullable Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The private key of the client certificate.")
+    @Option(
+            names = "--key",
+            paramLabel = "FILE",
+            description = "The private key of the client certificate.")
     private @Nullable Path key;
 
     @Option(
@@ -80,7 +83,10 @@ final class CpConnection {
         Logging.errorsOnly();
         Path file = config;
         if ((file == null) == endpoints.isEmpty()) {
-            throw misused(file == null ? "the control plane is not specified. Pass either --config FILE or --endpoints URL." : "--config and --endpoints cannot be used together");
+            throw misused(
+                    file == null
+                            ? "the control plane is not specified. Pass either --config FILE or --endpoints URL."
+                            : "--config and --endpoints cannot be used together");
         }
         if (file == null) {
             ClusterAddress address =
@@ -88,12 +94,15 @@ final class CpConnection {
             return client(address.endpoints(), tlsFiles(), prefix);
         }
         if (ca != null || certificate != null || key != null) {
-            throw misused("--cacert, --cert and --key can be used only with --endpoints, not with --config");
+            throw misused(
+                    "--cacert, --cert and --key can be used only with --endpoints, not with --config");
         }
         LatticeConfig.ControlPlane controlPlane =
                 ConfigLoader.load(file, environment, Map.of()).controlPlane();
         if (controlPlane.endpoints().isEmpty()) {
-            throw misused(file + " does not set control_plane.endpoints. Set that key, or pass --endpoints instead of --config.");
+            throw misused(
+                    file
+                            + " does not set control_plane.endpoints. Set that key, or pass --endpoints instead of --config.");
         }
         return client(controlPlane.endpoints(), controlPlane.tls(), prefix);
     }
@@ -110,7 +119,8 @@ final class CpConnection {
             return null;
         }
         if (chain == null || chainKey == null || trusted == null) {
-            throw misused("--cacert, --cert and --key must be used together. Pass all three, or none.");
+            throw misused(
+                    "--cacert, --cert and --key must be used together. Pass all three, or none.");
         }
         return new TlsFiles(chain, chainKey, trusted);
     }

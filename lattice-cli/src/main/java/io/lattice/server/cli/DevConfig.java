@@ -34,7 +34,8 @@ final class DevConfig {
         int max = 65_535 - PORTS_PER_NODE * (nodes - 1) - 2;
         if (basePort < 1 || basePort > max) {
             throw new ParameterException(
-                    spec.commandLine(), "invalid value " + basePort + " for --base-port: expected 1 to " + max);
+                    spec.commandLine(),
+                    "invalid value " + basePort + " for --base-port: expected 1 to " + max);
         }
     }
 

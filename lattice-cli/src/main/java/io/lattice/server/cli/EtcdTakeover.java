@@ -46,7 +46,8 @@ final class EtcdTakeover {
                 member.createWithOthers();
             }
             if (etcd.hasChanged()) {
-                throw new IOException("etcd ran on this directory during the conversion. Make sure that etcd is stopped, and start Lattice again.");
+                throw new IOException(
+                        "etcd ran on this directory during the conversion. Make sure that etcd is stopped, and start Lattice again.");
             }
             Path original = swap.finish();
             LOG.info(
@@ -55,7 +56,8 @@ final class EtcdTakeover {
                     original);
         } catch (IOException e) {
             throw new IOException(
-                    "the in-place migration of etcd's data in %s failed: %s".formatted(folder, e.getMessage()),
+                    "the in-place migration of etcd's data in %s failed: %s"
+                            .formatted(folder, e.getMessage()),
                     e);
         }
     }

@@ -35,7 +35,10 @@ final class InitCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--dev", description = "Create a development cluster, with all nodes on the loopback interface (required).")
+    @Option(
+            names = "--dev",
+            description =
+                    "Create a development cluster, with all nodes on the loopback interface (required).")
     private boolean dev;
 
     @Parameters(
@@ -58,14 +61,17 @@ final class InitCommand implements Callable<Integer> {
                     "The first node uses P as its client port, P+1 for Raft and P+2 for metrics. The ports of each further node are 10 higher (default: ${DEFAULT-VALUE}).")
     private int basePort;
 
-    @Option(names = "--insecure", description = "Serve clients without TLS, instead of with mutual TLS.")
+    @Option(
+            names = "--insecure",
+            description = "Serve clients without TLS, instead of with mutual TLS.")
     private boolean insecure;
 
     @Override
     public Integer call() throws IOException {
         if (!dev) {
             throw new ParameterException(
-                    spec.commandLine(), "this command can only create development clusters. Add --dev.");
+                    spec.commandLine(),
+                    "this command can only create development clusters. Add --dev.");
         }
         if (nodes != 1 && nodes != 3) {
             throw new ParameterException(
@@ -74,7 +80,9 @@ final class InitCommand implements Callable<Integer> {
         DevConfig.checkBasePort(spec, basePort, nodes);
         Path target = directory.toAbsolutePath().normalize();
         if (FileTrees.exists(target) && !isEmptyDirectory(target)) {
-            throw new IOException(target + " exists and is not an empty directory. Choose a new or empty directory.");
+            throw new IOException(
+                    target
+                            + " exists and is not an empty directory. Choose a new or empty directory.");
         }
         Files.createDirectories(target);
         if (!insecure) {
@@ -131,13 +139,16 @@ final class InitCommand implements Callable<Integer> {
 
     private void describe(Path target) {
         PrintWriter out = spec.commandLine().getOut();
-        out.printf("lattice: created the files for %d node(s) in %s. Start each node with:%n", nodes, target);
+        out.printf(
+                "lattice: created the files for %d node(s) in %s. Start each node with:%n",
+                nodes, target);
         for (String node : DevConfig.nodeIds(nodes)) {
             out.printf(
                     "  lattice start --config %s%n",
                     shellQuote(target.resolve(node, "lattice.toml")));
         }
-        out.printf("Then try the cluster with:%n  . %s%n", shellQuote(target.resolve("etcdctl.env")));
+        out.printf(
+                "Then try the cluster with:%n  . %s%n", shellQuote(target.resolve("etcdctl.env")));
         out.println("  etcdctl put hello world");
     }
 

@@ -73,7 +73,8 @@ final class MigrateCommand implements Callable<Integer> {
 
     @Option(
             names = "--once",
-            description = "Exit after copying all keys and the changes that were made during that copy.")
+            description =
+                    "Exit after copying all keys and the changes that were made during that copy.")
     private boolean once;
 
     @Option(
@@ -84,7 +85,8 @@ final class MigrateCommand implements Callable<Integer> {
 
     @Mixin private TransportOptions transport = new TransportOptions();
 
-    private static final String CA = "The CA file for verifying the servers' certificates (default: the system's CAs).";
+    private static final String CA =
+            "The CA file for verifying the servers' certificates (default: the system's CAs).";
     private static final String CERTIFICATE = "The client certificate.";
     private static final String KEY = "The private key of the client certificate.";
     private static final String USER = "A user with full access, if authentication is enabled.";

@@ -105,7 +105,9 @@ final class NodeRunner {
                 if (dismissed) {
                     return Main.DONE;
                 }
-                LOG.error("node {} stopped unexpectedly. The earlier log lines give the reason.", config.cluster().nodeId());
+                LOG.error(
+                        "node {} stopped unexpectedly. The earlier log lines give the reason.",
+                        config.cluster().nodeId());
             }
         } catch (InterruptedException e) {
             throw e;
@@ -191,7 +193,9 @@ final class NodeRunner {
                         .start(running::stop);
         try {
             if (!stopper.join(timeout)) {
-                LOG.error("the node did not shut down within {} ms (admin.shutdown_timeout_ms), ending the process", timeout.toMillis());
+                LOG.error(
+                        "the node did not shut down within {} ms (admin.shutdown_timeout_ms), ending the process",
+                        timeout.toMillis());
                 return false;
             }
         } catch (InterruptedException e) {

@@ -84,13 +84,20 @@ final class ResizeCommand implements Callable<Integer> {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "The CA file for verifying the servers' certificates (default: the system's CAs).")
+            description =
+                    "The CA file for verifying the servers' certificates (default: the system's CAs).")
     private @Nullable Path ca;
 
-    @Option(names = "--cert", paramLabel = "FILE", description = "An administrator's client certificate.")
+    @Option(
+            names = "--cert",
+            paramLabel = "FILE",
+            description = "An administrator's client certificate.")
     private @Nullable Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The private key of the client certificate.")
+    @Option(
+            names = "--key",
+            paramLabel = "FILE",
+            description = "The private key of the client certificate.")
     private @Nullable Path key;
 
     @Option(
@@ -103,7 +110,8 @@ final class ResizeCommand implements Callable<Integer> {
     @Option(
             names = "--password",
             paramLabel = "PASSWORD",
-            description = "The password, if --user does not include one (default: ETCDCTL_PASSWORD).")
+            description =
+                    "The password, if --user does not include one (default: ETCDCTL_PASSWORD).")
     private @Nullable String password;
 
     @Mixin private TransportOptions transport = new TransportOptions();
@@ -172,7 +180,8 @@ final class ResizeCommand implements Callable<Integer> {
                             .formatted(clientUrls.size(), wanted.size()));
         }
         if (formerSize != null && formerSize < 0) {
-            throw misused("invalid value %d for --shrink-from: expected 0 or more".formatted(formerSize));
+            throw misused(
+                    "invalid value %d for --shrink-from: expected 0 or more".formatted(formerSize));
         }
         if (password != null && user() == null) {
             throw misused("--password needs --user");

@@ -31,14 +31,17 @@ final class RestoredMemberOptions {
     @Option(
             names = "--initial-cluster",
             paramLabel = "NAME=URL,…",
-            description = "The members of the restored cluster" + IN_CONFIGURATION + "cluster.peers).")
+            description =
+                    "The members of the restored cluster" + IN_CONFIGURATION + "cluster.peers).")
     private @Nullable String cluster;
 
     @Option(
             names = "--initial-cluster-token",
             paramLabel = "TOKEN",
             description =
-                    "The token that distinguishes this cluster from others" + IN_CONFIGURATION + "cluster.name).")
+                    "The token that distinguishes this cluster from others"
+                            + IN_CONFIGURATION
+                            + "cluster.name).")
     private @Nullable String token;
 
     @Option(
@@ -119,7 +122,8 @@ final class RestoredMemberOptions {
             if (end <= 0 || !entry.substring(end + 1).contains("://")) {
                 throw new ParameterException(
                         spec.commandLine(),
-                        "invalid entry \"%s\" in --initial-cluster: expected NAME=URL, such as m1=http://host1:2380".formatted(entry));
+                        "invalid entry \"%s\" in --initial-cluster: expected NAME=URL, such as m1=http://host1:2380"
+                                .formatted(entry));
             }
             members.merge(
                     entry.substring(0, end),

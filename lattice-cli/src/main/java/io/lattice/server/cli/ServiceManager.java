@@ -47,7 +47,10 @@ final class ServiceManager {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (Exception e) {
-            LOG.warn("cannot notify systemd at {} (NOTIFY_SOCKET) that this node is ready", socket, e);
+            LOG.warn(
+                    "cannot notify systemd at {} (NOTIFY_SOCKET) that this node is ready",
+                    socket,
+                    e);
         } finally {
             var _ = loop.shutdownGracefully();
         }

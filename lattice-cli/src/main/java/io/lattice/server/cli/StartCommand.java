@@ -72,7 +72,8 @@ final class StartCommand implements Callable<Integer> {
 
         @Option(
                 names = "--dev",
-                description = "Run a single development node without TLS, reachable only from this machine.")
+                description =
+                        "Run a single development node without TLS, reachable only from this machine.")
         private boolean dev;
     }
 
@@ -103,10 +104,14 @@ final class StartCommand implements Callable<Integer> {
             return loadDev(overrides);
         }
         if (dataDirectory != null) {
-            throw new ParameterException(spec.commandLine(), "--data-dir can be used only with --dev. With --config, set paths.data_dir in the configuration file.");
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--data-dir can be used only with --dev. With --config, set paths.data_dir in the configuration file.");
         }
         if (basePort != null) {
-            throw new ParameterException(spec.commandLine(), "--base-port can be used only with --dev. With --config, set the ports in the configuration file.");
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--base-port can be used only with --dev. With --config, set the ports in the configuration file.");
         }
         return ConfigLoader.load(file, environment, overrides);
     }

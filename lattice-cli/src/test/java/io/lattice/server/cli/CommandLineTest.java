@@ -153,7 +153,8 @@ class CommandLineTest {
 
         assertThat(run("config", "check", file.toString())).isEqualTo(MISUSED);
 
-        assertThat(err.toString()).contains(file + ":1: a: unknown ", file + ":3: raft.b: unknown key");
+        assertThat(err.toString())
+                .contains(file + ":1: a: unknown ", file + ":3: raft.b: unknown key");
     }
 
     @Test

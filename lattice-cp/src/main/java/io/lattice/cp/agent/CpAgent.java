@@ -202,7 +202,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             copiedDigest = loaded.documents().digest();
             copiedNanos = nanos.getAsLong() - age.toNanos();
         } catch (IOException e) {
-            LOG.warn("ignoring the manifest that is cached on disk, and waiting for the control plane instead: {}", e.getMessage());
+            LOG.warn(
+                    "ignoring the manifest that is cached on disk, and waiting for the control plane instead: {}",
+                    e.getMessage());
         }
     }
 
@@ -255,7 +257,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (ControlPlaneException e) {
             if (!closed) {
                 if (outage == null) {
-                    LOG.warn("the control plane does not respond, and this node keeps trying: {}", e.getMessage());
+                    LOG.warn(
+                            "the control plane does not respond, and this node keeps trying: {}",
+                            e.getMessage());
                 } else {
                     LOG.debug("the control plane still doesn't answer: {}", e.getMessage());
                 }
@@ -412,7 +416,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         pauses.tell();
         try {
             if (!thread.join(STOP_TIME)) {
-                LOG.warn("the thread that watches the control plane did not stop within {}", STOP_TIME);
+                LOG.warn(
+                        "the thread that watches the control plane did not stop within {}",
+                        STOP_TIME);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

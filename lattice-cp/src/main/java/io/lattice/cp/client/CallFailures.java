@@ -28,7 +28,9 @@ public final class CallFailures {
         Throwable cause = status.getCause();
         if (cause == null) {
             String advice =
-                    secure ? "" : "; if it is running and uses TLS, use an https:// URL and pass certificates";
+                    secure
+                            ? ""
+                            : "; if it is running and uses TLS, use an https:// URL and pass certificates";
             return text.equals("Network closed for unknown reason")
                     ? "the endpoint has closed the connection" + advice
                     : text;

@@ -169,7 +169,11 @@ public final class ControlPlaneClient implements AutoCloseable {
             if (bytes > READING_BYTES_MAX) {
                 throw Status.OUT_OF_RANGE
                         .withDescription(
-                                "the keys under " + prefix + " exceed the limit of " + READING_BYTES_MAX + " bytes")
+                                "the keys under "
+                                        + prefix
+                                        + " exceed the limit of "
+                                        + READING_BYTES_MAX
+                                        + " bytes")
                         .asRuntimeException();
             }
             if (!page.getMore() || page.getKvsCount() == 0) {

@@ -50,7 +50,10 @@ final class DocumentRules {
         DocumentRules rules = new DocumentRules(draft);
         if (rules.groupNames.isEmpty()) {
             // This is never intended: deleting the prefix by mistake must not remove all tenants.
-            rules.add(ManifestDocuments.GROUPS, "", "the manifest has no group, but needs at least one");
+            rules.add(
+                    ManifestDocuments.GROUPS,
+                    "",
+                    "the manifest has no group, but needs at least one");
         }
         rules.groups.forEach(rules::group);
         rules.nodes();
@@ -70,7 +73,10 @@ final class DocumentRules {
 
     private void name(String key, String name) {
         if (!Shape.NAME.matches(name)) {
-            add(key, "", "invalid name " + Problem.quote(name) + ": expected " + Shape.NAME.expected());
+            add(
+                    key,
+                    "",
+                    "invalid name " + Problem.quote(name) + ": expected " + Shape.NAME.expected());
         }
     }
 
@@ -85,10 +91,7 @@ final class DocumentRules {
             shape(key, "shared.identity", listing.getIdentity(), Shape.IDENTITY);
             shape(key, "shared.tenant", listing.getTenant(), Shape.NAME);
             if (!shared.add(listing.getIdentity())) {
-                add(
-                        key,
-                        "shared",
-                        Problem.quote(listing.getIdentity()) + " is listed twice");
+                add(key, "shared", Problem.quote(listing.getIdentity()) + " is listed twice");
             }
         }
         int bytes = Revocations.bytes(access);
@@ -167,7 +170,9 @@ final class DocumentRules {
                             key,
                             at + ".raftAddress",
                             "this node has the address %s here, but %s elsewhere in the manifest. Use the same address everywhere."
-                                    .formatted(Problem.quote(replica.getRaftAddress()), Problem.quote(address)));
+                                    .formatted(
+                                            Problem.quote(replica.getRaftAddress()),
+                                            Problem.quote(address)));
                 }
                 if (known != null
                         && !known.getClientUrlsList().equals(replica.getClientUrlsList())) {
@@ -175,7 +180,9 @@ final class DocumentRules {
                             key,
                             at + ".clientUrls",
                             "this node has the client URLs %s here, but %s elsewhere in the manifest. Use the same URLs everywhere."
-                                    .formatted(Problem.shorten(replica.getClientUrlsList().toString()), known.getClientUrlsList()));
+                                    .formatted(
+                                            Problem.shorten(replica.getClientUrlsList().toString()),
+                                            known.getClientUrlsList()));
                 }
                 address(
                         key,
@@ -206,7 +213,9 @@ final class DocumentRules {
                     field,
                     (group.isEmpty() ? "missing value" : "unknown group " + Problem.quote(group))
                             + ": expected "
-                            + (groupNames.isEmpty() ? "the name of a group" : "one of " + String.join(", ", groupNames)));
+                            + (groupNames.isEmpty()
+                                    ? "the name of a group"
+                                    : "one of " + String.join(", ", groupNames)));
         }
     }
 
@@ -269,7 +278,10 @@ final class DocumentRules {
                 0,
                 REVISIONS_MAX);
         if (compaction.hasRetentionSeconds() && compaction.hasRetentionRevisions()) {
-            add(key, "autoCompaction", "retentionSeconds and retentionRevisions cannot be used together");
+            add(
+                    key,
+                    "autoCompaction",
+                    "retentionSeconds and retentionRevisions cannot be used together");
         }
     }
 
@@ -355,7 +367,9 @@ final class DocumentRules {
                         Problem.quote(value)
                                 + (holder.equals(tenant)
                                         ? " is listed twice"
-                                        : " already belongs to tenant " + holder + ", and cannot be shared"));
+                                        : " already belongs to tenant "
+                                                + holder
+                                                + ", and cannot be shared"));
             }
         }
     }

@@ -179,7 +179,8 @@ final class JsonDocument {
             if (field == null) {
                 sink.problem(
                         at,
-                        "unknown field: expected one of " + names(target.getDescriptorForType().getFields()));
+                        "unknown field: expected one of "
+                                + names(target.getDescriptorForType().getFields()));
                 reader.skipValue();
             } else if (seen.put(field, name) != null) {
                 sink.problem(at, "this field is set twice");

@@ -139,7 +139,11 @@ public final class ManifestDocuments {
     private static @Nullable String text(String key, ByteString value, List<Problem> problems) {
         if (value.size() > DOCUMENT_BYTES_MAX) {
             problems.add(
-                    new Problem(key, "", "the document has %d bytes, which exceeds the limit of %d".formatted(value.size(), DOCUMENT_BYTES_MAX)));
+                    new Problem(
+                            key,
+                            "",
+                            "the document has %d bytes, which exceeds the limit of %d"
+                                    .formatted(value.size(), DOCUMENT_BYTES_MAX)));
             return null;
         }
         try {
@@ -159,8 +163,7 @@ public final class ManifestDocuments {
             JsonDocument.read(
                     json,
                     target,
-                    (field, message) ->
-                            problems.add(new Problem(key, field, message)));
+                    (field, message) -> problems.add(new Problem(key, field, message)));
         }
     }
 

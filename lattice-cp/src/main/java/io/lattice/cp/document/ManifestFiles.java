@@ -61,7 +61,8 @@ public final class ManifestFiles {
                         default -> {
                             sink.problem(
                                     kind,
-                                    "unknown field: expected one of " + String.join(", ", GROUPS, TENANTS, NODES, ACCESS));
+                                    "unknown field: expected one of "
+                                            + String.join(", ", GROUPS, TENANTS, NODES, ACCESS));
                             documents.skip();
                         }
                     }

@@ -69,7 +69,9 @@ public final class ManifestSteps {
                                         ManifestDocuments.TENANTS + name,
                                         "",
                                         "cannot change (%s) to (%s), because only `lattice tenant` sets these fields. Start your edit from the output of `lattice cp show`."
-                                                .formatted(stay(former), Problem.shorten(stay(tenant)))));
+                                                .formatted(
+                                                        stay(former),
+                                                        Problem.shorten(stay(tenant)))));
                     }
                 });
         return problems;
@@ -194,7 +196,9 @@ public final class ManifestSteps {
                             key,
                             "id",
                             "cannot change the group's ID from %s to %s. Start your edit from the output of `lattice cp show`."
-                                    .formatted(Problem.quote(before.getId()), Problem.quote(after.getId()))));
+                                    .formatted(
+                                            Problem.quote(before.getId()),
+                                            Problem.quote(after.getId()))));
         }
     }
 
@@ -226,7 +230,9 @@ public final class ManifestSteps {
                             key,
                             "group",
                             "cannot change the group from %s to %s, because the tenant's data would stay behind. Use `lattice tenant move`."
-                                    .formatted(Problem.quote(before.getGroup()), Problem.quote(after.getGroup()))));
+                                    .formatted(
+                                            Problem.quote(before.getGroup()),
+                                            Problem.quote(after.getGroup()))));
         }
     }
 }

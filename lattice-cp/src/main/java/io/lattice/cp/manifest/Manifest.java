@@ -48,8 +48,7 @@ public record Manifest(
             }
         }
         if (tenants.values().stream().map(Tenant::keyspace).distinct().count() < tenants.size()) {
-            throw new IllegalArgumentException(
-                    "two tenants have the same keyspace: " + tenants);
+            throw new IllegalArgumentException("two tenants have the same keyspace: " + tenants);
         }
         Map<String, String> named = new HashMap<>();
         tenants.forEach((name, tenant) ->

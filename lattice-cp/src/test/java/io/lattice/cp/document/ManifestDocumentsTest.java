@@ -222,7 +222,9 @@ class ManifestDocumentsTest {
                         groups
                                 + "g1: replicas[1].role: invalid value \"LEADER\": expected VOTER or"
                                 + " LISTENER",
-                        groups + "g1: replicas[n 1].nodeId: invalid value \"n 1\": expected " + name,
+                        groups
+                                + "g1: replicas[n 1].nodeId: invalid value \"n 1\": expected "
+                                + name,
                         groups
                                 + "g1: replicas[n 1].raftAddress: invalid value \"h1\": expected a host:port that the other nodes can connect to, with a port from 1 to 65535",
                         groups
@@ -231,7 +233,8 @@ class ManifestDocumentsTest {
                         groups
                                 + "g1: replicas[n2].raftAddress: invalid value \"0.0.0.0:2380\": expected"
                                 + " a host:port that the other nodes can connect to, with a port from 1 to 65535",
-                        groups + "g2: replicas: the group has only learners (role LISTENER), but needs at least one voter",
+                        groups
+                                + "g2: replicas: the group has only learners (role LISTENER), but needs at least one voter",
                         acme
                                 + "qps: unknown field: expected one of routingEpoch,"
                                 + " group, active, identities, quotas, leaseTtl,"
@@ -252,7 +255,8 @@ class ManifestDocumentsTest {
                         acme
                                 + "identities.serverNames: invalid value \"Acme.Test\": expected a host name"
                                 + " in lower case",
-                        acme + "quotas.requestsPerSecond: invalid value -1: expected 0 to 1099511627776",
+                        acme
+                                + "quotas.requestsPerSecond: invalid value -1: expected 0 to 1099511627776",
                         acme
                                 + "leaseTtl.defaultSeconds: invalid value 30: expected at least leaseTtl.minSeconds, which is 60",
                         acme
@@ -383,7 +387,8 @@ class ManifestDocumentsTest {
                 .containsExactly(
                         "/clustor/v1/groups/g1: replicas: the group has no replicas, but needs at least one voter");
         assertThat(problems())
-                .containsExactly("/clustor/v1/groups/: the manifest has no group, but needs at least one");
+                .containsExactly(
+                        "/clustor/v1/groups/: the manifest has no group, but needs at least one");
     }
 
     @Test
@@ -452,8 +457,7 @@ class ManifestDocumentsTest {
         values.put("/clustor/v1/tenants/a", ByteString.fromHex("c328"));
 
         assertThat(Documents.problems(ManifestDocuments.parse(values)).getFirst())
-                .isEqualTo(
-                        "/clustor/v1/tenants/a: the document is not valid UTF-8");
+                .isEqualTo("/clustor/v1/tenants/a: the document is not valid UTF-8");
     }
 
     /// Whatever comes, it is read or refused with problems, and nothing is thrown.

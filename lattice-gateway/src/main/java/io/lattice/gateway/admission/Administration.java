@@ -46,11 +46,13 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
             advice = "Use a client certificate that admin.identities lists.";
         } else if (client.kind() != Client.Kind.INSECURE
                 && !tenants.access().administrators().isEmpty()) {
-            advice = "Use the certificate of an administrator that was named with `lattice cluster close --admin`.";
+            advice =
+                    "Use the certificate of an administrator that was named with `lattice cluster close --admin`.";
         } else if (tenants.count() == 1 || (usual != null && usual.name().equals(tenant.name()))) {
             return null;
         } else {
-            advice = "Connect as a client of the default tenant, or list your certificate in admin.identities.";
+            advice =
+                    "Connect as a client of the default tenant, or list your certificate in admin.identities.";
         }
         return Status.PERMISSION_DENIED.withDescription(
                 "lattice: this call concerns all tenants, and this client of tenant \"%s\" is not an administrator. %s"

@@ -50,7 +50,8 @@ final class Connection {
             text =
                     "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`.";
         } else if (unlisted && tenants.revokes(client.identities())) {
-            text = "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant.";
+            text =
+                    "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant.";
         } else if (unlisted && !rules.isOpen(tenants.access())) {
             text =
                     "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --identity`."
@@ -59,7 +60,8 @@ final class Connection {
                                             ? "the cluster is closed"
                                             : "tenants.default_tenant_open is false");
         } else {
-            text = "no tenant could be chosen for this client. Name a tenant that it may use in the gRPC metadata lattice-tenant, or with --tenant in a lattice command.";
+            text =
+                    "no tenant could be chosen for this client. Name a tenant that it may use in the gRPC metadata lattice-tenant, or with --tenant in a lattice command.";
         }
         return Status.PERMISSION_DENIED.withDescription("lattice: " + text);
     }

@@ -1,12 +1,12 @@
 package io.lattice.gateway.admission;
 
-import io.grpc.StatusRuntimeException;
-import io.lattice.raft.RefusalCause;
 import io.grpc.Context;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy;
+import io.lattice.raft.RefusalCause;
 import org.jspecify.annotations.Nullable;
 
 /// A tenant as seen by the code that handles its calls: its routing, policies and usage. A tenant
@@ -54,7 +54,9 @@ public record Tenant(
     public StatusRuntimeException elsewhere() {
         RefusalCause cause = RefusalCause.UNREACHED_GROUP;
         return Status.UNAVAILABLE
-                .withDescription("lattice: the tenant \"%s\" is in group %s%s".formatted(name, group, cause.releasedText()))
+                .withDescription(
+                        "lattice: the tenant \"%s\" is in group %s%s"
+                                .formatted(name, group, cause.releasedText()))
                 .asRuntimeException(cause.trailers());
     }
 

@@ -147,7 +147,10 @@ public final class CorruptionCheck implements AutoCloseable {
                             difference);
                 }
             } catch (ExecutionException | RejectedExecutionException e) {
-                LOG.warn("this node's data of group {} can't be compared with the other members' yet; retrying", groupName, e);
+                LOG.warn(
+                        "this node's data of group {} can't be compared with the other members' yet; retrying",
+                        groupName,
+                        e);
                 giveUpLeadershipIfDamaged(e);
             }
             Thread.sleep(RETRY);
@@ -202,7 +205,10 @@ public final class CorruptionCheck implements AutoCloseable {
                             "not comparing: a snapshot is being installed, or the node is stopping",
                             e);
                 } else {
-                    LOG.warn("corruption check: the members' data of tenant {} can't be compared; retrying later", tenant.name(), e);
+                    LOG.warn(
+                            "corruption check: the members' data of tenant {} can't be compared; retrying later",
+                            tenant.name(),
+                            e);
                     giveUpLeadershipIfDamaged(e);
                 }
             }
@@ -212,7 +218,9 @@ public final class CorruptionCheck implements AutoCloseable {
     /// Gives up leadership if this node cannot read its own data, so that another node checks it.
     private void giveUpLeadershipIfDamaged(Exception failure) {
         if (failure.getCause() instanceof DamagedStoreException && group.view().isReadyLeader()) {
-            LOG.error("group {}: this node's data is damaged, so it is handing leadership to another member", groupName);
+            LOG.error(
+                    "group {}: this node's data is damaged, so it is handing leadership to another member",
+                    groupName);
             group.giveUpLeadership();
         }
     }
@@ -257,7 +265,10 @@ public final class CorruptionCheck implements AutoCloseable {
             raise(tenant, 0);
         }
         for (String member : odd) {
-            LOG.error("the data of tenant {} on {} is corrupt: it differs from the majority's. Raising the CORRUPT alarm, which stops writes. Replace that member's data before you disarm the alarm: see LatticeMemberCorrupt in docs/troubleshooting.md.", tenant.name(), member);
+            LOG.error(
+                    "the data of tenant {} on {} is corrupt: it differs from the majority's. Raising the CORRUPT alarm, which stops writes. Replace that member's data before you disarm the alarm: see LatticeMemberCorrupt in docs/troubleshooting.md.",
+                    tenant.name(),
+                    member);
             raise(tenant, MemberIds.of(group, member));
         }
         if (odd.contains(group.view().raftId())) {

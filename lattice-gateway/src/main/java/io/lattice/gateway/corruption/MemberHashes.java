@@ -163,7 +163,10 @@ final class MemberHashes implements DataHasher {
                     MORE_MAX * RECORDS_MAX,
                     MORE_MAX * BYTES_MAX);
         } catch (DamagedStoreException e) {
-            LOG.error("corruption check: this node's store is damaged and cannot be read, so it reports the placeholder hash {}. See LatticeStoreDamaged in docs/troubleshooting.md.", OF_DAMAGE, e);
+            LOG.error(
+                    "corruption check: this node's store is damaged and cannot be read, so it reports the placeholder hash {}. See LatticeStoreDamaged in docs/troubleshooting.md.",
+                    OF_DAMAGE,
+                    e);
             return OptionalInt.of(OF_DAMAGE);
         }
     }

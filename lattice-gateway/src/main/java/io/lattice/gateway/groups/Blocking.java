@@ -97,7 +97,8 @@ public final class Blocking {
                     answers.put(one.getKey(), one.getValue().get());
                 } catch (ExecutionException e) {
                     if (!(e.getCause() instanceof StatusRuntimeException)) {
-                        throw new IllegalStateException("a call to another node failed unexpectedly", e);
+                        throw new IllegalStateException(
+                                "a call to another node failed unexpectedly", e);
                     }
                     LOG.debug("{} has not responded", one.getKey(), e);
                 }

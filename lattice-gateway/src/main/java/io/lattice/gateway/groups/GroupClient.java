@@ -89,7 +89,8 @@ public final class GroupClient implements GroupCalls {
 
     private static String describe(Status status) {
         String text = String.valueOf(status.getDescription());
-        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED || text.startsWith("etcdserver: request timed out")) {
+        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED
+                || text.startsWith("etcdserver: request timed out")) {
             return "it may have no majority";
         }
         return text.replaceFirst("^lattice: ", "");

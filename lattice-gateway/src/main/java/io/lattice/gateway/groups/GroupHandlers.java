@@ -70,7 +70,8 @@ public final class GroupHandlers {
         if (request.getStep().getStepCase() == ResidenceStep.StepCase.STEP_NOT_SET) {
             // Every replica would stop at such an entry.
             throw Status.INVALID_ARGUMENT
-                    .withDescription("lattice: the request has a kind of step that this node does not know. Check that the caller and this node run the same version.")
+                    .withDescription(
+                            "lattice: the request has a kind of step that this node does not know. Check that the caller and this node run the same version.")
                     .asRuntimeException();
         }
         String name = request.getGroup();

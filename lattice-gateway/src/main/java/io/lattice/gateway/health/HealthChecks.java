@@ -149,7 +149,8 @@ public final class HealthChecks {
         Count count = counts.getOrDefault(probe, Map.of()).get(check);
         if (count == null) {
             throw new IllegalArgumentException(
-                    "unknown health check %s: the checks of %s are %s".formatted(check, probe, probe.checks()));
+                    "unknown health check %s: the checks of %s are %s"
+                            .formatted(check, probe, probe.checks()));
         }
         return count;
     }

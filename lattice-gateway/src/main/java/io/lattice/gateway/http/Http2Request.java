@@ -235,7 +235,10 @@ final class Http2Request implements HttpStream {
                 requests.http2().flush(ctx);
             }
         } catch (Http2Exception e) {
-            LOG.warn("could not update the HTTP/2 flow-control window of a stream on connection {}", ctx.channel(), e);
+            LOG.warn(
+                    "could not update the HTTP/2 flow-control window of a stream on connection {}",
+                    ctx.channel(),
+                    e);
             reset(Http2Error.INTERNAL_ERROR);
         }
     }

@@ -105,7 +105,9 @@ public final class ListeningSocket implements AutoCloseable {
 
     private static ServerChannel withNio(SocketAddress address) throws IOException {
         if (address instanceof DomainSocketAddress) {
-            throw new IOException("Unix sockets need epoll, which is not available on this system", Epoll.unavailabilityCause());
+            throw new IOException(
+                    "Unix sockets need epoll, which is not available on this system",
+                    Epoll.unavailabilityCause());
         }
         ServerSocketChannel socket = ServerSocketChannel.open();
         try {
@@ -123,7 +125,8 @@ public final class ListeningSocket implements AutoCloseable {
             return;
         }
         if (Files.isDirectory(file) || Files.size(file) > 0) {
-            throw new IOException("the path of the Unix socket is taken by a file or directory. Remove it, or choose another path.");
+            throw new IOException(
+                    "the path of the Unix socket is taken by a file or directory. Remove it, or choose another path.");
         }
         try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             // A blocking connect would wait while the listener's backlog is full.
@@ -190,7 +193,10 @@ public final class ListeningSocket implements AutoCloseable {
                 Files.deleteIfExists(Path.of(file.path()));
             }
         } catch (IOException e) {
-            LOG.warn("could not delete the socket file {}, which the next start will replace: {}", address, e.toString());
+            LOG.warn(
+                    "could not delete the socket file {}, which the next start will replace: {}",
+                    address,
+                    e.toString());
         }
     }
 

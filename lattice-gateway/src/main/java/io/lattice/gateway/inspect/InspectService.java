@@ -180,7 +180,8 @@ public final class InspectService {
             throw invalid("invalid value %d for revision: expected 0 or more".formatted(revision));
         }
         if (from.getSnapshot() < 0 || from.getRevision() < 0 || from.getSub() < 0) {
-            throw invalid("the field from contains a negative number. Set it to the field next of the previous response.");
+            throw invalid(
+                    "the field from contains a negative number. Set it to the field next of the previous response.");
         }
     }
 
@@ -192,7 +193,8 @@ public final class InspectService {
     private static void within(String field, int value, int min, int max, String unit) {
         if (value < min || value > max) {
             throw invalid(
-                    "invalid value for %s: %d%s is not in the range %d to %d".formatted(field, value, unit, min, max));
+                    "invalid value for %s: %d%s is not in the range %d to %d"
+                            .formatted(field, value, unit, min, max));
         }
     }
 

@@ -145,7 +145,9 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
 
     @Override
     public void overdue() {
-        cutOff = Status.RESOURCE_EXHAUSTED.withDescription("lattice: the call was ended because the client did not read the response in time");
+        cutOff =
+                Status.RESOURCE_EXHAUSTED.withDescription(
+                        "lattice: the call was ended because the client did not read the response in time");
         wake();
     }
 

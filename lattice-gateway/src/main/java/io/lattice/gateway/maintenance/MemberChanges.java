@@ -122,7 +122,8 @@ final class MemberChanges {
                                             after.complete(
                                                     ((ClusterMembers) response).getMembersList());
                                     case Outcome.Unanswered _ ->
-                                            throw new IllegalStateException("the response to a membership change was unexpectedly dropped");
+                                            throw new IllegalStateException(
+                                                    "the response to a membership change was unexpectedly dropped");
                                     case Outcome.Refused(var refusal) ->
                                             after.completeExceptionally(
                                                     new RefusalException(refusal));

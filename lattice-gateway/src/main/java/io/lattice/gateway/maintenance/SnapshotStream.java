@@ -99,7 +99,9 @@ final class SnapshotStream implements ResponseMemory.Holder {
 
     @Override
     public void overdue() {
-        cutOff(Status.RESOURCE_EXHAUSTED.withDescription("lattice: the call was ended because the client did not read the response in time"));
+        cutOff(
+                Status.RESOURCE_EXHAUSTED.withDescription(
+                        "lattice: the call was ended because the client did not read the response in time"));
     }
 
     /// Sends everything and ends the call.

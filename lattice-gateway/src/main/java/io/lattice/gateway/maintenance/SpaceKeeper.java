@@ -336,7 +336,10 @@ public final class SpaceKeeper implements AutoCloseable {
         if (stored > RECOVERED * space.tenant.quota().storedBytes()) {
             return;
         }
-        LOG.info("tenant {} now stores {} bytes, so its writes are accepted again", space.tenant.name(), stored);
+        LOG.info(
+                "tenant {} now stores {} bytes, so its writes are accepted again",
+                space.tenant.name(),
+                stored);
         for (AlarmMember alarm : alarms) {
             propose(space, AlarmAction.DEACTIVATE, alarm.getMemberID(), () -> {});
         }

@@ -1,6 +1,5 @@
 package io.lattice.gateway.routing;
 
-import io.lattice.raft.RefusalCause;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -13,6 +12,7 @@ import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.raft.RefusalCause;
 import io.lattice.statemachine.txn.Refusal;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;

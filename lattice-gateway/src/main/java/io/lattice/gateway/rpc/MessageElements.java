@@ -42,7 +42,8 @@ final class MessageElements {
             } else {
                 elements += field != null && field.isRepeated() ? 1 : 0;
                 if (!in.skipField(tag)) {
-                    throw new InvalidProtocolBufferException("a protobuf end-group tag has no matching start-group tag");
+                    throw new InvalidProtocolBufferException(
+                            "a protobuf end-group tag has no matching start-group tag");
                 }
             }
         }

@@ -111,12 +111,14 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
         if (!rules.commonNames().isEmpty()
                 && (names.isEmpty() || !rules.commonNames().contains(names.getLast()))) {
             throw new CertificateException(
-                    "the certificate of %s does not have one of the allowed common names %s".formatted(leaf.getSubjectX500Principal(), rules.commonNames()));
+                    "the certificate of %s does not have one of the allowed common names %s"
+                            .formatted(leaf.getSubjectX500Principal(), rules.commonNames()));
         }
         if (!rules.hosts().isEmpty()
                 && rules.hosts().stream().noneMatch(host -> isGoodFor(leaf, host))) {
             throw new CertificateException(
-                    "the certificate of %s is not valid for any of the allowed hosts %s".formatted(leaf.getSubjectX500Principal(), rules.hosts()));
+                    "the certificate of %s is not valid for any of the allowed hosts %s"
+                            .formatted(leaf.getSubjectX500Principal(), rules.hosts()));
         }
     }
 

@@ -154,8 +154,7 @@ public record TlsMaterial(
         if (port && material != null && !material.fitsPort()) {
             problems.add(
                     new Problem(
-                            Part.CHAIN,
-                            quote(files.chain()) + " has " + material.keyForPort()));
+                            Part.CHAIN, quote(files.chain()) + " has " + material.keyForPort()));
         }
         return List.copyOf(problems);
     }
@@ -225,7 +224,8 @@ public record TlsMaterial(
             problems.add(
                     new Problem(
                             Part.REVOKED,
-                            "cannot read \"%s\" (%s): expected certificate revocation lists in PEM or DER format".formatted(rules.revoked(), e)));
+                            "cannot read \"%s\" (%s): expected certificate revocation lists in PEM or DER format"
+                                    .formatted(rules.revoked(), e)));
             return PeerCheck.NONE;
         }
     }
@@ -240,11 +240,14 @@ public record TlsMaterial(
             problems.add(
                     new Problem(
                             Part.KEY,
-                            "%s is not the certificate's key: it does not match the first certificate in %s".formatted(quote(files.key()), files.chain())));
+                            "%s is not the certificate's key: it does not match the first certificate in %s"
+                                    .formatted(quote(files.key()), files.chain())));
         } catch (GeneralSecurityException e) {
             problems.add(
                     new Problem(
-                            Part.KEY, "cannot use the key in %s (%s): expected an unencrypted private key in PEM format (PKCS#8, PKCS#1 or SEC 1), of the same algorithm as the certificate".formatted(quote(files.key()), e.getMessage())));
+                            Part.KEY,
+                            "cannot use the key in %s (%s): expected an unencrypted private key in PEM format (PKCS#8, PKCS#1 or SEC 1), of the same algorithm as the certificate"
+                                    .formatted(quote(files.key()), e.getMessage())));
         }
         return null;
     }
@@ -256,12 +259,14 @@ public record TlsMaterial(
             problems.add(
                     new Problem(
                             Part.CHAIN,
-                            "the certificate in %s expired on %s".formatted(quote(file), leaf.getNotAfter().toInstant())));
+                            "the certificate in %s expired on %s"
+                                    .formatted(quote(file), leaf.getNotAfter().toInstant())));
         } catch (CertificateNotYetValidException e) {
             problems.add(
                     new Problem(
                             Part.CHAIN,
-                            "the certificate in %s is not valid before %s".formatted(quote(file), leaf.getNotBefore().toInstant())));
+                            "the certificate in %s is not valid before %s"
+                                    .formatted(quote(file), leaf.getNotBefore().toInstant())));
         }
     }
 
@@ -281,11 +286,19 @@ public record TlsMaterial(
                                                     .replaceAll("")
                                                     .getBytes(StandardCharsets.ISO_8859_1)));
             if (parsed.isEmpty()) {
-                problems.add(new Problem(part, "%s contains no certificate: expected X.509 certificates in PEM format".formatted(quote(file))));
+                problems.add(
+                        new Problem(
+                                part,
+                                "%s contains no certificate: expected X.509 certificates in PEM format"
+                                        .formatted(quote(file))));
             }
             return parsed.stream().map(X509Certificate.class::cast).toList();
         } catch (CertificateException e) {
-            problems.add(new Problem(part, "cannot parse %s (%s): expected X.509 certificates in PEM format".formatted(quote(file), e.getMessage())));
+            problems.add(
+                    new Problem(
+                            part,
+                            "cannot parse %s (%s): expected X.509 certificates in PEM format"
+                                    .formatted(quote(file), e.getMessage())));
             return List.of();
         }
     }
@@ -295,13 +308,9 @@ public record TlsMaterial(
             // PEM is ASCII, but the surrounding text may have any encoding.
             return TextFiles.read(file, StandardCharsets.ISO_8859_1);
         } catch (NoSuchFileException e) {
-            problems.add(
-                    new Problem(part, quote(file) + " does not exist"));
+            problems.add(new Problem(part, quote(file) + " does not exist"));
         } catch (IOException e) {
-            problems.add(
-                    new Problem(
-                            part,
-                            "cannot read %s: %s".formatted(quote(file), e)));
+            problems.add(new Problem(part, "cannot read %s: %s".formatted(quote(file), e)));
         }
         return null;
     }

@@ -68,7 +68,8 @@ public final class TokenKeys {
         if (method.family() == Family.HMAC) {
             byte[] secret = privateKey == null ? new byte[0] : Files.readAllBytes(privateKey);
             if (secret.length == 0) {
-                throw new InvalidKeySpecException("the private key file, which holds the HMAC secret, is not set or is empty");
+                throw new InvalidKeySpecException(
+                        "the private key file, which holds the HMAC secret, is not set or is empty");
             }
             return new TokenKeys(method, secret, null, null);
         }
@@ -116,7 +117,9 @@ public final class TokenKeys {
                     switch (PemObjects.first(pem)) {
                         case SubjectPublicKeyInfo key -> key;
                         case X509CertificateHolder holder -> holder.getSubjectPublicKeyInfo();
-                        case null, default -> throw new InvalidKeySpecException("the public key file contains no public key or certificate");
+                        case null, default ->
+                                throw new InvalidKeySpecException(
+                                        "the public key file contains no public key or certificate");
                     };
             return KeyFactory.getInstance(method.family().keyAlgorithm())
                     .generatePublic(new X509EncodedKeySpec(info.getEncoded()));
@@ -134,7 +137,9 @@ public final class TokenKeys {
                                             rsa.getModulus(), rsa.getPublicExponent()));
             case ECPrivateKey ec -> publicOf(ec);
             case EdECPrivateKey ed -> publicOf(ed);
-            default -> throw new InvalidKeySpecException("the public key cannot be derived from this private key, so it must be set too");
+            default ->
+                    throw new InvalidKeySpecException(
+                            "the public key cannot be derived from this private key, so it must be set too");
         };
     }
 
@@ -154,7 +159,8 @@ public final class TokenKeys {
     private static PublicKey publicOf(EdECPrivateKey key) throws GeneralSecurityException {
         byte[] seed =
                 key.getBytes()
-                        .orElseThrow(() -> new InvalidKeySpecException("the private key cannot be read"));
+                        .orElseThrow(() ->
+                                new InvalidKeySpecException("the private key cannot be read"));
         ASN1ObjectIdentifier type = EdECObjectIdentifiers.id_Ed25519;
         byte[] shown = new Ed25519PrivateKeyParameters(seed).generatePublicKey().getEncoded();
         try {

@@ -177,7 +177,9 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     /// the client would otherwise see the error only after the unread data.
     private void dropUntaken() {
         if (!ended && untaken.isHeld()) {
-            end(Status.UNAVAILABLE.withDescription("lattice: the watch stream was closed because the client did not read its events in time"));
+            end(
+                    Status.UNAVAILABLE.withDescription(
+                            "lattice: the watch stream was closed because the client did not read its events in time"));
             control.reset(true);
         }
     }

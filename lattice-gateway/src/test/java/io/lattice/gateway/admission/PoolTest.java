@@ -89,7 +89,8 @@ class PoolTest {
 
         assertThat(takeAll(pool.of(1))).isEqualTo(5);
         assertThat(takeAll(pool.of(2))).isEqualTo(7);
-        assertThat(pool.of(1).takeOrRefuse(1).getDescription()).endsWith("5 (set by tenants.leases_max)");
+        assertThat(pool.of(1).takeOrRefuse(1).getDescription())
+                .endsWith("5 (set by tenants.leases_max)");
     }
 
     @Test

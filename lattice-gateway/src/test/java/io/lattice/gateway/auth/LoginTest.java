@@ -40,6 +40,7 @@ class LoginTest {
         assertThat(AuthService.refusal("\u00E9".repeat(256))).isNull();
         assertThat(AuthService.refusal("\u00E9".repeat(257)))
                 .extracting(status -> status.getDescription())
-                .isEqualTo("lattice: the user name is too long: it has 514 bytes, and the limit is 512");
+                .isEqualTo(
+                        "lattice: the user name is too long: it has 514 bytes, and the limit is 512");
     }
 }

@@ -80,7 +80,8 @@ final class RequestBoundsTest {
             second.send(PART);
 
             assertThat(second.status()).isEqualTo("429");
-            assertThat(second.body()).contains("too many requests in flight", "its limit is 200000");
+            assertThat(second.body())
+                    .contains("too many requests in flight", "its limit is 200000");
             first.cancel();
             awaitNothingHeld(fixture);
         }
@@ -187,9 +188,11 @@ final class RequestBoundsTest {
             assertThat(fixture.http(null, "/v3/kv/range", deep).statusCode()).isEqualTo(400);
             assertThat(fixture.http(null, "/v3/kv/range", number).statusCode()).isEqualTo(400);
             assertThat(fixture.http(null, "/v3/kv/txn", elements).body())
-                    .contains("262144 elements. Send a smaller request, or raise limits.request_bytes.");
+                    .contains(
+                            "262144 elements. Send a smaller request, or raise limits.request_bytes.");
             assertThat(fixture.http(null, "/v3/kv/range", text).body())
-                    .contains("4194304 characters. Send a smaller request, or raise limits.request_bytes.");
+                    .contains(
+                            "4194304 characters. Send a smaller request, or raise limits.request_bytes.");
             awaitNothingHeld(fixture);
         }
     }

@@ -7,7 +7,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -106,7 +105,8 @@ class RoutedCallTest {
         assertThat(client.responses).hasSize(client.status.isOk() ? 1 : 0);
         if (!client.status.isOk()) {
             assertThat(cause).isNotIn(Cause.MOVE, Cause.CANCELLED_MOVE);
-            assertThat(client.status.getDescription()).endsWith(", and this node reaches no member that serves it");
+            assertThat(client.status.getDescription())
+                    .endsWith(", and this node reaches no member that serves it");
         }
     }
 

@@ -48,7 +48,8 @@ final class CheckedRequestsTest {
 
         assertThat(parsed(KVGrpc.getTxnMethod(), txn.toByteArray()))
                 .asString()
-                .contains("it has 200000 nested messages and list elements, and the limit is 131072. Send a smaller request, or raise limits.request_bytes.");
+                .contains(
+                        "it has 200000 nested messages and list elements, and the limit is 131072. Send a smaller request, or raise limits.request_bytes.");
     }
 
     @Test

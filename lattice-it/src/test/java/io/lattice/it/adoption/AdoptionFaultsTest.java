@@ -149,7 +149,8 @@ class AdoptionFaultsTest {
 
             for (String source : List.of("kine", "login")) {
                 assertThatThrownBy(() -> trial.start(source))
-                        .hasMessageContaining("may be kine. Lattice can only follow etcd 3.5 or later");
+                        .hasMessageContaining(
+                                "may be kine. Lattice can only follow etcd 3.5 or later");
             }
         }
         assertThat(trial.status().getState()).isEqualTo(AdoptionStatus.State.NONE);
@@ -249,8 +250,7 @@ class AdoptionFaultsTest {
 
         trial.awaitProblem("the hashes differ at revision 36");
         assertThat(trial.run("adopt", "status").exit()).isEqualTo(1);
-        assertThat(trial.runOnCluster("status").out())
-                .contains("Tenant copy may be out of sync");
+        assertThat(trial.runOnCluster("status").out()).contains("Tenant copy may be out of sync");
         try (InputStream metrics =
                 URI.create(
                                 "http://127.0.0.1:%d/metrics"

@@ -98,7 +98,8 @@ class SwitchTest {
         Future<LockResponse> waiter = LockGrpc.newFutureStub(client.channel()).lock(request);
         Await.until("the waiter is queued", Trial.LIMIT, () -> client.revision() == 4);
         trial.await("the clients are known", status -> status.getAdoption().getRelayedSecond() > 0);
-        assertThat(trial.run("adopt", "cancel", "--yes").err()).contains("cancelling would delete it");
+        assertThat(trial.run("adopt", "cancel", "--yes").err())
+                .contains("cancelling would delete it");
 
         var _ = trial.run("adopt", "switch", "--force").orThrow();
 

@@ -75,7 +75,10 @@ class OwnershipTest {
         empty.put("acme", "k", "one");
         empty.put("acme", "k", "two");
         assertThat(empty.run("backup", "now").err())
-                .contains("was not restored from that backup", "ignore the saved data of acme", "docs/restore.md");
+                .contains(
+                        "was not restored from that backup",
+                        "ignore the saved data of acme",
+                        "docs/restore.md");
         assertThat(tenantFiles(folder)).isEqualTo(before);
 
         assertThat(empty.run("backup", "now", "--take-over").orThrow().err())

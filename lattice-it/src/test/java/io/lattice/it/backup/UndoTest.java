@@ -262,7 +262,9 @@ class UndoTest {
 
         String out = undo("--revision=" + mistake, "--from=" + older, "--yes").orThrow().out();
 
-        assertThat(out).contains("2 of the later revisions are neither in the cluster's history nor in the backup");
+        assertThat(out)
+                .contains(
+                        "2 of the later revisions are neither in the cluster's history nor in the backup");
         assertThat(contents("gap/")).containsOnlyKeys("gap/lost");
     }
 

@@ -149,7 +149,8 @@ class AgentTest {
             Await.until("the agent has looked", LIMIT, () -> agent.refused() != null);
             assertThat(agent.state()).isEqualTo(CacheState.EXPIRED);
             assertThat(refused(agent))
-                    .containsExactly("/clustor/v1/groups/: the manifest has no group, but needs at least one");
+                    .containsExactly(
+                            "/clustor/v1/groups/: the manifest has no group, but needs at least one");
 
             put(cp, "groups/g1", GROUP, "tenants/a", tenant(3, 1));
             await(agent, 1);
@@ -164,7 +165,11 @@ class AgentTest {
             Await.until(
                     "the epoch that goes back is refused",
                     LIMIT,
-                    () -> refused(agent).getFirst().contains("routingEpoch: cannot lower the routing epoch from 3 to 2"));
+                    () ->
+                            refused(agent)
+                                    .getFirst()
+                                    .contains(
+                                            "routingEpoch: cannot lower the routing epoch from 3 to 2"));
             assertThat(qps(agent)).isEqualTo(1);
 
             put(cp, "tenants/a", tenant(4, 5));

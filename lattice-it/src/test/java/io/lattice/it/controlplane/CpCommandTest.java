@@ -48,7 +48,8 @@ class CpCommandTest {
 
         Command.Result shown = apply(cp, null, "--dry-run", file.toString());
         assertThat(shown.exit()).isZero();
-        assertThat(shown.out()).contains("+ /clustor/v1/groups/g1", "would result in manifest sha256:");
+        assertThat(shown.out())
+                .contains("+ /clustor/v1/groups/g1", "would result in manifest sha256:");
         assertThat(etcdctl.run("get", "", "--prefix", "--keys-only").orThrow().out()).isBlank();
 
         Command.Result declined = apply(cp, "n\n", file.toString());
@@ -82,7 +83,9 @@ class CpCommandTest {
         Command.Result refused = apply(cp, null, "--yes", back.toString());
         assertThat(refused.exit()).isEqualTo(2);
         assertThat(refused.err())
-                .contains("routingEpoch: invalid value 0: expected 1 or more", "group: unknown group \"g2\"");
+                .contains(
+                        "routingEpoch: invalid value 0: expected 1 or more",
+                        "group: unknown group \"g2\"");
 
         Path posing =
                 file(
@@ -134,7 +137,8 @@ class CpCommandTest {
 
         assertThat(refused.err())
                 .contains(
-                        "the certificates [second] would get access to the data of an earlier tenant", "which was pruned and had the certificates [first]",
+                        "the certificates [second] would get access to the data of an earlier tenant",
+                                "which was pruned and had the certificates [first]",
                         "id: cannot change the group's ID", "to \"x\"");
         assertThat(apply(cp, null, "--yes", first).orThrow().out())
                 .contains("+ /clustor/v1/tenants/acme");
@@ -158,7 +162,8 @@ class CpCommandTest {
         Command.Result refused = apply(cp, null, "--yes", more.toString());
         assertThat(refused.exit()).isEqualTo(1);
         assertThat(refused.err())
-                .contains("128 changes involve 129 tenant and group documents, and the limit is 127");
+                .contains(
+                        "128 changes involve 129 tenant and group documents, and the limit is 127");
     }
 
     private static String groups(int first, int count, int epoch) {

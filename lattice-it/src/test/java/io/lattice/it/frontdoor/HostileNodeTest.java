@@ -100,7 +100,8 @@ class HostileNodeTest {
             }
             assertThat(refused).isBetween(FURTHER - 10, FURTHER - 1);
             assertThat(cluster.process(0).logText())
-                    .contains("10000 connections are open, which is the most that max_connections allows");
+                    .contains(
+                            "10000 connections are open, which is the most that max_connections allows");
             put();
         } finally {
             for (SocketChannel connection : idle) {

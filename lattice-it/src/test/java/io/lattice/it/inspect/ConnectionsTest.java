@@ -137,7 +137,10 @@ class ConnectionsTest {
             Await.until(
                     "the console refuses",
                     LIMIT,
-                    () -> Command.run(LIMIT, deletion).out().contains("belongs to a different cluster"));
+                    () ->
+                            Command.run(LIMIT, deletion)
+                                    .out()
+                                    .contains("belongs to a different cluster"));
 
             assertThat(cluster.client(0).revision()).isEqualTo(revision);
         }

@@ -82,7 +82,10 @@ class GroupsStatusTest {
         grown.cluster().wipe(1);
         grown.cluster().startNode(1);
 
-        await("status", 1, "PROBLEM: Tenant acme serves no clients, because its data is not in the Raft group");
+        await(
+                "status",
+                1,
+                "PROBLEM: Tenant acme serves no clients, because its data is not in the Raft group");
     }
 
     @Test
@@ -98,7 +101,10 @@ class GroupsStatusTest {
         grown.cluster().startNode(1);
 
         await("status", 1, "PROBLEM: Node n2 has no backup.to");
-        await("backup status", 1, "tenant acme: backup.to is not set on a member of the tenant's group");
+        await(
+                "backup status",
+                1,
+                "tenant acme: backup.to is not set on a member of the tenant's group");
 
         grown.cluster().takeDown(1);
         Path other = CLUSTERS.directory("other-backup");

@@ -65,7 +65,9 @@ class OpenFilesTest {
 
         assertThat(lattice.logTails())
                 .contains(
-                        "client port: ", "Raft port: ", "which is the most that the limit of open files allows")
+                        "client port: ",
+                        "Raft port: ",
+                        "which is the most that the limit of open files allows")
                 .doesNotContain("Too many open files");
     }
 

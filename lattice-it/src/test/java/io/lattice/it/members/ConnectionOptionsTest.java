@@ -60,7 +60,8 @@ class ConnectionOptionsTest {
         Command.Result copy = lattice(List.of(), "cp", "show", "--endpoints=" + bare(plain));
 
         assertThat(original.orThrow().out()).contains("acme").isEqualTo(copy.orThrow().out());
-        assertThat(lattice(List.of(), "cp", "show").err()).contains("the control plane is not specified");
+        assertThat(lattice(List.of(), "cp", "show").err())
+                .contains("the control plane is not specified");
     }
 
     @Test

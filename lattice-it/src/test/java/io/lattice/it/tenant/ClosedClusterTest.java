@@ -60,8 +60,7 @@ class ClosedClusterTest {
         assertThat(operator.lattice("status").orThrow().out())
                 .contains("Warning: The cluster is open");
         assertThat(operator.lattice("cluster close --admin=client").err())
-                .contains(
-                        "administrators [\"client\"] do not include your own certificate")
+                .contains("administrators [\"client\"] do not include your own certificate")
                 .doesNotContain("warning");
         assertThat(stranger.get(1)).isEmpty();
         assertThat(operator.lattice("cluster close --admin=operator,client").orThrow().err())
@@ -235,7 +234,9 @@ class ClosedClusterTest {
         operator.lattice("tenant set default --reset=identity").orThrow();
 
         assertThat(whileOpen).containsExactly("", DENIED, "200", "200", "403");
-        assertThat(closed.err()).containsPattern("will cut off .*stranger").doesNotContain("operator");
+        assertThat(closed.err())
+                .containsPattern("will cut off .*stranger")
+                .doesNotContain("operator");
         assertThat(stranger.get(1)).isEqualTo(DENIED);
     }
 

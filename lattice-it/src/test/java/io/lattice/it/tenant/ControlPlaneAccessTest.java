@@ -118,8 +118,7 @@ class ControlPlaneAccessTest {
                 () ->
                         cluster.process(0)
                                 .logTail(1000)
-                                .contains(
-                                        "revoked] again. Store the document without them"));
+                                .contains("revoked] again. Store the document without them"));
         assertThat(revoked.get(0)).isEqualTo(DENIED);
     }
 }

@@ -152,7 +152,8 @@ class GroupRecoveryTest {
         assertThat(grown.show("reused").getDocument().getId()).isNotIn("", formerId);
         assertUnserved(1, "reused");
         awaitValue(1, "moved", "new");
-        assertThat(lattice("status").out()).contains("a different tenant", "a stale copy in group g2");
+        assertThat(lattice("status").out())
+                .contains("a different tenant", "a stale copy in group g2");
         assertThat(lattice("tenant list").out())
                 .contains("a different tenant", "a stale copy in group g2");
         assertThatThrownBy(() -> grown.createTenant("adopted", "g1"))
@@ -242,7 +243,8 @@ class GroupRecoveryTest {
         cluster.takeDown(2);
         awaitValue(1, "acme", "later");
         assertThat(lattice("node remove n3").orThrow().out()).contains("is removed");
-        assertThat(lattice("node remove n3").orThrow().err()).contains("does not delete it there", "left/");
+        assertThat(lattice("node remove n3").orThrow().err())
+                .contains("does not delete it there", "left/");
         for (String mistyped :
                 List.of(
                         "node remove n33",
@@ -252,7 +254,8 @@ class GroupRecoveryTest {
             assertThatThrownBy(lattice(mistyped)::orThrow).hasMessageContaining("there is no ");
         }
 
-        assertThat(lattice("tenant erase acme --data-in g2 --yes").err()).contains("while it is active");
+        assertThat(lattice("tenant erase acme --data-in g2 --yes").err())
+                .contains("while it is active");
         lattice("backup now").orThrow();
         suspend("acme");
         assertThat(lattice("tenant erase acme --data-in g2").out())

@@ -148,7 +148,8 @@ class GrowingClusterTest {
             TenantDocument before = grown.show("acme").getDocument();
 
             assertThatThrownBy(() -> grown.startMove("acme", "g2"))
-                    .hasMessageContainingAll("not enough disk space in group g2: node n2 has", "bytes free");
+                    .hasMessageContainingAll(
+                            "not enough disk space in group g2: node n2 has", "bytes free");
             assertThat(grown.show("acme").getDocument()).isEqualTo(before);
             grown.cluster().close();
         } finally {

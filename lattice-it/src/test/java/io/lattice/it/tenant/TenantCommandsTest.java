@@ -105,7 +105,8 @@ class TenantCommandsTest {
         assertThat(grown.lattice("tenant", "list").orThrow().out())
                 .containsPattern("acme +g2 +serving +2 ");
         assertRefused(
-                grown.lattice("tenant", "erase", "acme", "--yes"), "cannot erase tenant acme, because it is not suspended");
+                grown.lattice("tenant", "erase", "acme", "--yes"),
+                "cannot erase tenant acme, because it is not suspended");
 
         grown.lattice("tenant", "suspend", "acme").orThrow();
         assertRefused(() -> grown.get(1, "acme", "k"), Status.Code.PERMISSION_DENIED, "not active");
@@ -204,7 +205,8 @@ class TenantCommandsTest {
                 () -> grown.createTenant("_catalog", ""),
                 Status.Code.INVALID_ARGUMENT,
                 "expected 1 to 63 letters");
-        assertRefused(() -> grown.startMove("old", "g9"), Status.Code.NOT_FOUND, "The groups are g1, g2");
+        assertRefused(
+                () -> grown.startMove("old", "g9"), Status.Code.NOT_FOUND, "The groups are g1, g2");
         assertRefused(
                 () -> grown.startMove("nobody", "g2"),
                 Status.Code.NOT_FOUND,
@@ -228,7 +230,9 @@ class TenantCommandsTest {
         assertRefused(
                 grown.lattice("tenant", "suspend", "default"),
                 "administrators reach the cluster through it");
-        assertRefused(grown.lattice("node", "add", "n2", "127.0.0.1:1"), "node n2 is already registered at");
+        assertRefused(
+                grown.lattice("node", "add", "n2", "127.0.0.1:1"),
+                "node n2 is already registered at");
         assertRefused(
                 grown.lattice("group", "create", "g3", "--nodes", "n1,n9"),
                 "there is no available node \"n9\". The available nodes are n1, n2, n3");

@@ -297,7 +297,8 @@ class WatchLimitsTest {
                 assertThat(cancelled.count()).isEqualTo(4);
                 assertThat(cancelled.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
                 assertThat(cancelled.end().getDescription())
-                        .isEqualTo("lattice: the idle watch stream was closed because it had no watcher for 1000 ms");
+                        .isEqualTo(
+                                "lattice: the idle watch stream was closed because it had no watcher for 1000 ms");
                 assertThat(used.end()).isNull();
                 assertThat(before.end()).as("of a stream that looks again by the former").isNull();
             }

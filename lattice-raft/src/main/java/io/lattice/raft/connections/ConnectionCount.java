@@ -61,7 +61,9 @@ public final class ConnectionCount {
             open.decrementAndGet();
             refused(
                     channel,
-                    () -> "%d connections are open, which is the most that %s allows".formatted(max, bound));
+                    () ->
+                            "%d connections are open, which is the most that %s allows"
+                                    .formatted(max, bound));
             return false;
         }
         channel.closeFuture().addListener(closed -> open.decrementAndGet());

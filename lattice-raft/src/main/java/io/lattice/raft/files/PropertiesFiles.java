@@ -35,7 +35,8 @@ public final class PropertiesFiles {
                     StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content));
             properties.load(new StringReader(text.toString()));
         } catch (IllegalArgumentException | CharacterCodingException e) {
-            throw DamagedFile.refusal(file, "it cannot be parsed as lines of NAME=VALUE (%s)".formatted(e));
+            throw DamagedFile.refusal(
+                    file, "it cannot be parsed as lines of NAME=VALUE (%s)".formatted(e));
         }
         return properties;
     }

@@ -96,7 +96,9 @@ public record VoterNode(
                         mark.recovered();
                         LOG.info("this node has caught up with the other members, and votes again");
                     } catch (IOException e) {
-                        fatal.accept("cannot update the file that marks the Raft log as not yet synced", e);
+                        fatal.accept(
+                                "cannot update the file that marks the Raft log as not yet synced",
+                                e);
                     }
                 });
     }

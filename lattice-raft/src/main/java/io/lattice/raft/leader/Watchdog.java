@@ -141,12 +141,16 @@ public final class Watchdog {
     private boolean endsProcess(long syncingNanos, long applyingNanos) {
         long hung = DISK_HUNG.toNanos();
         if (syncingNanos >= hung) {
-            node.fatal("the Raft log's disk hangs", since("an fsync has been running", syncingNanos));
+            node.fatal(
+                    "the Raft log's disk hangs", since("an fsync has been running", syncingNanos));
         } else if (applyingNanos >= hung) {
-            node.fatal("applying committed entries to the store is stuck", since("no progress", applyingNanos));
+            node.fatal(
+                    "applying committed entries to the store is stuck",
+                    since("no progress", applyingNanos));
         } else if (termUnstoredNanos >= hung) {
             node.fatal(
-                    "cannot write a new term to the Raft log's disk", since("the term has remained unsaved", termUnstoredNanos));
+                    "cannot write a new term to the Raft log's disk",
+                    since("the term has remained unsaved", termUnstoredNanos));
         } else {
             return false;
         }
@@ -206,7 +210,8 @@ public final class Watchdog {
         long transferNanos =
                 vitals.followers().stream().mapToLong(Follower::transferNanos).max().orElse(0);
         if (vitals.refusedNanos() >= REFUSED.toNanos() + transferNanos) {
-            return "the Raft library (Ratis) has refused every new entry for " + millis(vitals.refusedNanos());
+            return "the Raft library (Ratis) has refused every new entry for "
+                    + millis(vitals.refusedNanos());
         }
         if (TimeUnit.NANOSECONDS.toMillis(leadingNanos) >= silenceMsMax
                 && !vitals.voters().isMajority(heard(vitals))) {

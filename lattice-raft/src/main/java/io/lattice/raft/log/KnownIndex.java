@@ -89,7 +89,10 @@ public final class KnownIndex implements AutoCloseable {
             }
         } catch (IOException e) {
             // The log itself fails next, if the disk is broken.
-            LOG.warn("cannot write {}. The node continues, but may not detect damage at the end of its Raft log after a crash.", file, e);
+            LOG.warn(
+                    "cannot write {}. The node continues, but may not detect damage at the end of its Raft log after a crash.",
+                    file,
+                    e);
         } finally {
             writing.set(false);
         }

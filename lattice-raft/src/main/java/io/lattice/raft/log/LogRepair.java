@@ -151,7 +151,10 @@ public final class LogRepair {
             if (count > 0 && newest) {
                 mended.add(new Segment(segment.path(), segment.first(), last, true));
             } else if (count > 0) {
-                LOG.warn("the log segment {} was left open by a crash, and is now closed at entry {}. No action is needed.", segment.path(), last);
+                LOG.warn(
+                        "the log segment {} was left open by a crash, and is now closed at entry {}. No action is needed.",
+                        segment.path(),
+                        last);
                 mended.add(segment.closedAt(last));
             } else if (!newest) {
                 Files.delete(segment.path());
@@ -197,7 +200,10 @@ public final class LogRepair {
             }
         }
         if (scan.torn()) {
-            LOG.warn("{}: cutting off an incomplete write at byte {}, which a crash left behind. No action is needed.", segment, scan.end());
+            LOG.warn(
+                    "{}: cutting off an incomplete write at byte {}, which a crash left behind. No action is needed.",
+                    segment,
+                    scan.end());
             try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {
                 channel.truncate(scan.end());
                 channel.force(true);

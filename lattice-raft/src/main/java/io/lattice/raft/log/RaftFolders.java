@@ -87,7 +87,9 @@ public final class RaftFolders {
             Files.setPosixFilePermissions(group, PosixFilePermissions.fromString("rwx------"));
         } catch (IOException e) {
             // Some file systems have fixed permissions.
-            LOG.warn("cannot restrict the permissions of the Raft log's directory, so other users may be able to read it: {}", e.toString());
+            LOG.warn(
+                    "cannot restrict the permissions of the Raft log's directory, so other users may be able to read it: {}",
+                    e.toString());
         }
     }
 

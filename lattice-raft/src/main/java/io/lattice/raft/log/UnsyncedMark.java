@@ -104,7 +104,10 @@ public final class UnsyncedMark {
         try {
             Files.writeString(file, "a sync has failed");
         } catch (IOException e) {
-            LOG.error("cannot record the failed fsync in {}. Writes that this node has acknowledged may be missing from its disk.", file, e);
+            LOG.error(
+                    "cannot record the failed fsync in {}. Writes that this node has acknowledged may be missing from its disk.",
+                    file,
+                    e);
         }
     }
 

@@ -158,7 +158,10 @@ final class Admissions {
         try {
             preparation.run();
         } catch (IOException | RuntimeException e) {
-            LOG.warn("could not make a new checkpoint for the joining member {}, which is added anyway", raftId, e);
+            LOG.warn(
+                    "could not make a new checkpoint for the joining member {}, which is added anyway",
+                    raftId,
+                    e);
         }
     }
 }

@@ -39,7 +39,10 @@ record ConfiguredPeers(List<PeerAddress> peers) {
         for (String founder : founders) {
             Optional<PeerAddress> address = address(RaftId.parse(founder).node());
             if (address.isEmpty()) {
-                LOG.warn("{} is one of the group's initial members {}, but is no longer configured. The members are taken from the Raft log instead.", founder, founders);
+                LOG.warn(
+                        "{} is one of the group's initial members {}, but is no longer configured. The members are taken from the Raft log instead.",
+                        founder,
+                        founders);
                 return RaftGroup.valueOf(id);
             }
             members.add(peer(founder, address.get()));

@@ -447,7 +447,9 @@ public final class Formation {
     private boolean hasExpectedName(PeerAddress node, ProbeReply probe) {
         String found = RaftId.parse(probe.getRaftId()).node();
         if (!found.equals(node.nodeId())) {
-            report("the address that is configured for node %s belongs to node %s. Check the names and addresses in cluster.peers (--initial-cluster).".formatted(node.nodeId(), found));
+            report(
+                    "the address that is configured for node %s belongs to node %s. Check the names and addresses in cluster.peers (--initial-cluster)."
+                            .formatted(node.nodeId(), found));
         }
         return found.equals(node.nodeId());
     }

@@ -95,7 +95,9 @@ public record GroupLeaver(
                     group.name());
         } else {
             LOG.info(
-                    "this node was removed from group {}: its former data is in {}", group.name(), had);
+                    "this node was removed from group {}: its former data is in {}",
+                    group.name(),
+                    had);
         }
     }
 

@@ -232,7 +232,8 @@ public final class GroupOpener {
         List<String> anew = formation.foundersAnew(founders);
         if (!anew.isEmpty()) {
             return Optional.of(
-                    "their group began with the members %s, and this node's with %s".formatted(anew, founders));
+                    "their group began with the members %s, and this node's with %s"
+                            .formatted(anew, founders));
         }
         long known = KnownIndex.read(new RaftFolders(settings.walDirectory(), left.id()).log());
         long stored = gone.stored();

@@ -201,7 +201,9 @@ public record LoneCluster(
         // Either the node was joining with a restored state, or an interrupted attempt has copied
         // the state and moved the log aside.
         if (state.isWaiting() && (former.founders().isFetching(group.id()) || !folders.hasLog())) {
-            LOG.warn("forcing a new cluster from the restored or migrated data of group {} that is waiting on this node", group.name());
+            LOG.warn(
+                    "forcing a new cluster from the restored or migrated data of group {} that is waiting on this node",
+                    group.name());
             return;
         }
         // The node may have run since an interrupted attempt made a copy.

@@ -236,7 +236,9 @@ public final class Membership {
         if (successor == null || (failed != null && now - failed < FAILED_NANOS)) {
             return false;
         }
-        LOG.info("this node is no longer configured as a voter: handing leadership to {}", successor);
+        LOG.info(
+                "this node is no longer configured as a voter: handing leadership to {}",
+                successor);
         var _ =
                 leadership
                         .moveTo(successor)

@@ -100,7 +100,8 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
                     Optional.of(
                             "it is an etcd, and Lattice cannot be a member of an etcd cluster. Remove this member from that cluster, or start etcd in its place. Then move the data with `lattice migrate` or a snapshot.");
             case HTTP ->
-                    Optional.of("it is an HTTP server, perhaps a client port, and not a Raft port. Check the peer URL.");
+                    Optional.of(
+                            "it is an HTTP server, perhaps a client port, and not a Raft port. Check the peer URL.");
             case RAFT_PORT, UNKNOWN -> Optional.empty();
         };
     }

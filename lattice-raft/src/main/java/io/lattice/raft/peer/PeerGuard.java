@@ -90,7 +90,10 @@ final class PeerGuard implements ServerInterceptor {
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         String service = call.getMethodDescriptor().getServiceName();
         if (service == null || !SERVED.contains(service)) {
-            return refuse(call, Status.PERMISSION_DENIED, "this call is not served on this port, which is the Raft port");
+            return refuse(
+                    call,
+                    Status.PERMISSION_DENIED,
+                    "this call is not served on this port, which is the Raft port");
         }
         String refusal =
                 callerRefusal(

@@ -92,7 +92,8 @@ final class PeerChannels implements AutoCloseable {
         }
         RaftPeer peer = newest.get(id);
         if (peer == null) {
-            throw new IOException("the peer %s is not among the known peers %s".formatted(id, newest.keySet()));
+            throw new IOException(
+                    "the peer %s is not among the known peers %s".formatted(id, newest.keySet()));
         }
         return pairs.computeIfAbsent(
                 id, _ -> new Pair(channel(peer.getAddress()), channel(peer.getAddress())));

@@ -442,7 +442,11 @@ final class PushingAppender extends LogAppenderBase {
             if (!(e instanceof FileNotFoundException) && isRunning()) {
                 fatal.accept("cannot read Raft log entries that a follower needs", e);
             } else if (!unreadable && first >= getRaftLog().getStartIndex()) {
-                LOG.error("cannot read entry {} from the Raft log to send it to {}", first, follower, e);
+                LOG.error(
+                        "cannot read entry {} from the Raft log to send it to {}",
+                        first,
+                        follower,
+                        e);
             }
             unreadable = true;
             entries.pause();

@@ -231,7 +231,8 @@ public final class RatisServer {
         long patienceMs = GROUPS_PATIENCE_MS;
         while (!groupsClosed.getAsBoolean()) {
             if (patienceMs <= 0) {
-                LOG.warn("a Raft group has not finished shutting down, and may still write to disk");
+                LOG.warn(
+                        "a Raft group has not finished shutting down, and may still write to disk");
                 return;
             }
             TimeUnit.MILLISECONDS.sleep(CLOSE_LOOK_MS);

@@ -204,7 +204,9 @@ final class SerializedAppends {
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto request)
             throws IOException {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
-        await(() -> !installing.test(group), "the previous snapshot of " + group + " is still being installed");
+        await(
+                () -> !installing.test(group),
+                "the previous snapshot of " + group + " is still being installed");
         if (!request.hasSnapshotChunk()) {
             return server.installSnapshot(request);
         }

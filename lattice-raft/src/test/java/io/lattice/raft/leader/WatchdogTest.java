@@ -157,7 +157,11 @@ class WatchdogTest {
         node.committed++;
 
         pass(Watchdog.DISK_SLOW.plus(LOOK));
-        assertThat(node.done).hasSize(1).first().asString().contains("no committed entry was applied");
+        assertThat(node.done)
+                .hasSize(1)
+                .first()
+                .asString()
+                .contains("no committed entry was applied");
 
         node.leads = false;
         pass(Watchdog.DISK_HUNG.minus(Watchdog.DISK_SLOW));
@@ -187,7 +191,8 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(LOOK);
-        assertThat(node.done).containsExactly("fatal: cannot write a new term to the Raft log's disk");
+        assertThat(node.done)
+                .containsExactly("fatal: cannot write a new term to the Raft log's disk");
     }
 
     @Test
@@ -209,7 +214,8 @@ class WatchdogTest {
 
         node.follower("n3", 0, 2 * ELECTION.toMillis() + 1);
         pass(LOOK);
-        assertThat(node.done).containsExactly("this node has lost contact with a majority of the voters");
+        assertThat(node.done)
+                .containsExactly("this node has lost contact with a majority of the voters");
     }
 
     @Test
@@ -275,7 +281,10 @@ class WatchdogTest {
         node.follower("n3", 0, LONG.toMillis());
         pass(Watchdog.PAUSE.plusSeconds(1));
 
-        assertThat(node.done).hasSize(1).first().isEqualTo("this node has lost contact with a majority of the voters");
+        assertThat(node.done)
+                .hasSize(1)
+                .first()
+                .isEqualTo("this node has lost contact with a majority of the voters");
     }
 
     @Test
@@ -330,7 +339,11 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(Duration.ofSeconds(2));
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 responds, but has stopped storing");
+        assertThat(node.done)
+                .hasSize(1)
+                .first()
+                .asString()
+                .startsWith("n2 responds, but has stopped storing");
 
         pass(Watchdog.CUT_OFF_PAUSE.minusSeconds(10));
         assertThat(node.done).hasSize(1);
@@ -348,7 +361,11 @@ class WatchdogTest {
         assertThat(node.done).isEmpty();
 
         pass(Duration.ofSeconds(2));
-        assertThat(node.done).hasSize(1).first().asString().startsWith("n2 responds, but has stopped storing");
+        assertThat(node.done)
+                .hasSize(1)
+                .first()
+                .asString()
+                .startsWith("n2 responds, but has stopped storing");
     }
 
     @Test

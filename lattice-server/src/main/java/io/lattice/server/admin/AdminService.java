@@ -205,7 +205,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             return tenant;
         }
         TenantBackup.Builder failing = tenant.toBuilder().setState(TenantBackup.State.FAILING);
-        failing.getMarkBuilder().setSegmentFailure("backup.to is not set on a member of the tenant's group");
+        failing.getMarkBuilder()
+                .setSegmentFailure("backup.to is not set on a member of the tenant's group");
         return failing.build();
     }
 

@@ -72,7 +72,8 @@ public record TenantDirectory(
                         ? all().getLast()
                         : tenants.get().named(name);
         if (tenant == null) {
-            throw ClusterCatalog.unknownTenant(name, tenants.get().all().stream().map(Tenant::name).toList());
+            throw ClusterCatalog.unknownTenant(
+                    name, tenants.get().all().stream().map(Tenant::name).toList());
         }
         return tenant;
     }

@@ -60,7 +60,8 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
                 .links()
                 .find(request.getAdoption())
                 .flatMap(link -> link.proven().mark(request.getLineage()))
-                .orElseThrow(() -> refusal("this node has no verified connection to etcd that responds"));
+                .orElseThrow(() ->
+                        refusal("this node has no verified connection to etcd that responds"));
     }
 
     private HostedTenant current(String name, Deadline deadline) throws InterruptedException {
@@ -114,7 +115,8 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             throws InterruptedException {
         if (request.getFence() == 0) {
             throw Status.INVALID_ARGUMENT
-                    .withDescription("lattice: invalid value 0 for fence: expected any other number")
+                    .withDescription(
+                            "lattice: invalid value 0 for fence: expected any other number")
                     .asRuntimeException();
         }
         HostedTenant tenant = current(request.getTenant(), deadline);
@@ -135,7 +137,8 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             throw refusal(
                     "nothing was changed: "
                             + (status.getProblem().isEmpty()
-                                    ? "the copy of etcd is not verified yet, and is waiting for " + status.getWaitingFor()
+                                    ? "the copy of etcd is not verified yet, and is waiting for "
+                                            + status.getWaitingFor()
                                     : status.getProblem()));
         }
         if (!status.getSwitchable() && !request.getForce()) {
@@ -245,6 +248,8 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
     }
 
     static StatusRuntimeException refusal(String text) {
-        return Status.FAILED_PRECONDITION.withDescription("lattice: " + SourceException.punctuated(text)).asRuntimeException();
+        return Status.FAILED_PRECONDITION
+                .withDescription("lattice: " + SourceException.punctuated(text))
+                .asRuntimeException();
     }
 }

@@ -150,7 +150,8 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     }
 
     private static StatusRuntimeException cannotFollow(String node, String problem) {
-        return AdoptionHandlers.refusal("node " + node + " cannot follow the source etcd: " + problem);
+        return AdoptionHandlers.refusal(
+                "node " + node + " cannot follow the source etcd: " + problem);
     }
 
     private SourceCluster connect(StartAdoptionRequest request) throws IOException {
@@ -179,7 +180,8 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     private void requireFit(Tenant tenant, SourceMember member, StatusResponse status)
             throws SourceException {
         if (SourceFence.count(status) > 0) {
-            throw new SourceException("etcd has the CORRUPT alarm. Resolve its cause and disarm it first: `etcdctl alarm list` shows it.");
+            throw new SourceException(
+                    "etcd has the CORRUPT alarm. Resolve its cause and disarm it first: `etcdctl alarm list` shows it.");
         }
         member.requireRoot();
         long quota = tenant.quota().storedBytes();

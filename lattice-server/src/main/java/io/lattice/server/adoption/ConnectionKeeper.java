@@ -60,9 +60,9 @@ record ConnectionKeeper(
             String reason = SourceException.describe(e);
             if (link.refusals().put(endpoint.toString(), reason) == null) {
                 LOG.warn(
-                    "tenant {} cannot relay to an endpoint of etcd: {}",
-                    tenant.name(),
-                    SourceException.punctuated(reason));
+                        "tenant {} cannot relay to an endpoint of etcd: {}",
+                        tenant.name(),
+                        SourceException.punctuated(reason));
             }
             return REFUSED_PAUSE;
         }

@@ -91,7 +91,8 @@ final class EventSpool implements Closeable {
         ByteBuffer buffer = ByteBuffer.allocate(length);
         while (buffer.hasRemaining()) {
             if (files.getFirst().read(buffer, readPosition + buffer.position()) < 0) {
-                throw new EOFException("the temporary file that buffers etcd's changes is truncated");
+                throw new EOFException(
+                        "the temporary file that buffers etcd's changes is truncated");
             }
         }
         readPosition += length;

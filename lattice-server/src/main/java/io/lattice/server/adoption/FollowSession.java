@@ -188,7 +188,8 @@ final class FollowSession {
         connection.requireOpen();
         if (feed.hasEnded()) {
             // Behind an unrecognised proxy, only the watch shows that etcd is the same process.
-            throw new SourceException("Lattice's watch on %s has ended".formatted(member.endpoint()));
+            throw new SourceException(
+                    "Lattice's watch on %s has ended".formatted(member.endpoint()));
         }
     }
 
@@ -210,7 +211,9 @@ final class FollowSession {
             reporter.update(AdoptionReport.Builder::clearFailure);
         }
         if (writer.hasMissed(snapshot.compactRevision())) {
-            LOG.warn("etcd compacted changes before tenant {} had copied them. The copy continues from a snapshot, and its clients' watches are cancelled as compacted.", tenant.name());
+            LOG.warn(
+                    "etcd compacted changes before tenant {} had copied them. The copy continues from a snapshot, and its clients' watches are cancelled as compacted.",
+                    tenant.name());
             reporter.update(AdoptionReport.Builder::clearComparison);
         }
         load.run();

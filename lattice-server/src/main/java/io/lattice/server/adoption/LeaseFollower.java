@@ -110,8 +110,7 @@ final class LeaseFollower {
         int count = tenant.group().store().leaseCount(tenant.keyspace());
         if (count != listed.size()) {
             throw new SourceException(
-                    "the copy has %d leases, but etcd has %d"
-                            .formatted(count, listed.size()));
+                    "the copy has %d leases, but etcd has %d".formatted(count, listed.size()));
         }
     }
 

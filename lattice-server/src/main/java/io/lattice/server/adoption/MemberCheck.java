@@ -39,7 +39,9 @@ record MemberCheck(SourceMember member) {
         require(
                 status.getHeader().getClusterId() != 0,
                 "the server reports no cluster ID, so it is not etcd, but perhaps kine. Lattice can only follow etcd 3.5 or later.");
-        require(version.matches(), "this member runs etcd %s. %s".formatted(status.getVersion(), VERSION_ADVICE));
+        require(
+                version.matches(),
+                "this member runs etcd %s. %s".formatted(status.getVersion(), VERSION_ADVICE));
         require(
                 !status.getIsLearner(),
                 "this member is a learner, which Lattice cannot follow. Leave it out of the endpoints.");
@@ -64,7 +66,8 @@ record MemberCheck(SourceMember member) {
         } catch (StatusRuntimeException e) {
             String text = SourceException.describe(e);
             require(
-                    e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION || text.contains("etcdserver: "),
+                    e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION
+                            || text.contains("etcdserver: "),
                     "this is a Lattice node. Pass the endpoints of the etcd cluster.");
             if (!text.contains("downgrade")) {
                 throw e;
@@ -72,7 +75,8 @@ record MemberCheck(SourceMember member) {
             // A later release joins no cluster with a member of 3.4.
             require(
                     minor > 5,
-                    "the cluster version is below 3.5, as during an unfinished upgrade. " + VERSION_ADVICE);
+                    "the cluster version is below 3.5, as during an unfinished upgrade. "
+                            + VERSION_ADVICE);
         }
     }
 

@@ -16,7 +16,8 @@ record SnapshotLoad(AdoptedTenant tenant, CopyWriter writer, SnapshotExport snap
         long compacted = snapshot.compactRevision();
         if (compacted < tenant.state().compactRevision()) {
             throw SourceException.restored(
-                    "it lacks the compaction that the copy has seen at revision " + tenant.state().compactRevision());
+                    "it lacks the compaction that the copy has seen at revision "
+                            + tenant.state().compactRevision());
         }
         compare(_ -> {
             if (compacted <= writer.completeRevision()) {

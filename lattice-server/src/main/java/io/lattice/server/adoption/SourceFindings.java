@@ -46,7 +46,8 @@ final class SourceFindings {
             lines.add(
                     obstacle.isEmpty()
                             ? "Switch:  possible once all clients use Lattice"
-                            : "Switch:  needs --force unless you fix this: " + SourceException.punctuated(obstacle));
+                            : "Switch:  needs --force unless you fix this: "
+                                    + SourceException.punctuated(obstacle));
         }
         for (String follower : followers) {
             lines.add(
@@ -54,10 +55,12 @@ final class SourceFindings {
                             .formatted(follower));
         }
         if (!SourceCluster.alarms(status).isEmpty()) {
-            lines.add("Alarm:   etcd has NOSPACE, so writes through Lattice also fail until the switch");
+            lines.add(
+                    "Alarm:   etcd has NOSPACE, so writes through Lattice also fail until the switch");
         }
         if (member.authStatus(SourceMember.CALL_TIMEOUT).getEnabled()) {
-            lines.add("Users:   after a change of etcd's users or roles, calls through Lattice (except keepalives) wait until it has copied a snapshot");
+            lines.add(
+                    "Users:   after a change of etcd's users or roles, calls through Lattice (except keepalives) wait until it has copied a snapshot");
         }
         return lines.stream().map(VisibleText::line).toList();
     }

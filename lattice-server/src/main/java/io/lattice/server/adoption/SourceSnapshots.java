@@ -94,7 +94,9 @@ final class SourceSnapshots {
             backOff = Duration.ZERO;
         } catch (SourceException | StatusRuntimeException e) {
             backOff = Comparators.min(backOff.multipliedBy(2).plus(PAUSE_MIN), BACK_OFF_MAX);
-            throw new SourceException("the download of a snapshot from etcd was aborted: " + SourceException.describe(e));
+            throw new SourceException(
+                    "the download of a snapshot from etcd was aborted: "
+                            + SourceException.describe(e));
         } finally {
             endedNanos = System.nanoTime();
             pause = PAUSE_MIN.plusNanos(PAUSE_FACTOR * (endedNanos - began));

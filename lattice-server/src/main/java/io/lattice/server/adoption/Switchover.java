@@ -88,7 +88,8 @@ final class Switchover {
                         revision);
                 copy.complete(revision, deadline);
                 if (UserFollower.differ(member, tenant.state().auth())) {
-                    throw new SourceException("etcd's users have changed, and are not copied yet. Try again when `lattice adopt status` shows the copy as verified.");
+                    throw new SourceException(
+                            "etcd's users have changed, and are not copied yet. Try again when `lattice adopt status` shows the copy as verified.");
                 }
                 requireTime(deadline);
                 return revision;
@@ -101,7 +102,8 @@ final class Switchover {
     static void requireTime(Deadline deadline) throws SourceException {
         if (deadline.isExpired()) {
             throw new SourceException(
-                    "the copy did not catch up with etcd within %d s".formatted(HOLD_MAX.toSeconds()));
+                    "the copy did not catch up with etcd within %d s"
+                            .formatted(HOLD_MAX.toSeconds()));
         }
     }
 

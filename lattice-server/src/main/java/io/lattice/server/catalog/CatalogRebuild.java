@@ -53,8 +53,7 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
         String plan = stored.getRevision() + "-" + result.digest();
         if (!request.getPlan().isEmpty()) {
             if (!request.getPlan().equals(plan) || !store(stored, result, sides, deadline)) {
-                throw refusal(
-                        "the catalog changed while this command ran. Run it again.");
+                throw refusal("the catalog changed while this command ran. Run it again.");
             }
             announce();
         }

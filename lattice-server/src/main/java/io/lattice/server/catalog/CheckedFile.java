@@ -26,7 +26,8 @@ record CheckedFile<M extends Message>(Path file, Parser<M> parser) {
         ByteString content = bytes.substring(0, Math.max(0, bytes.size() - HASH_BYTES));
         if (!withHash(content).equals(bytes)) {
             throw new IOException(
-                    file + " is damaged. Delete it, and the node will fetch it from group g1 again.");
+                    file
+                            + " is damaged. Delete it, and the node will fetch it from group g1 again.");
         }
         return parser.parseFrom(content);
     }

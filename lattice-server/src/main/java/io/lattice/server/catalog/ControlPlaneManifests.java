@@ -110,7 +110,9 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
     }
 
     private static void remind(CpAgent agent) {
-        LOG.warn("waiting for a manifest from the control plane, because none is cached on disk: {}", obstacle(agent));
+        LOG.warn(
+                "waiting for a manifest from the control plane, because none is cached on disk: {}",
+                obstacle(agent));
     }
 
     private static String obstacle(CpAgent agent) {

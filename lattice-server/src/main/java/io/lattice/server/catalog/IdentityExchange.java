@@ -34,7 +34,10 @@ public final class IdentityExchange implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-identities"),
                     () -> PAUSE,
                     this::poll,
-                    e -> LOG.warn("cannot ask the other nodes which certificates are revoked; will retry", e));
+                    e ->
+                            LOG.warn(
+                                    "cannot ask the other nodes which certificates are revoked; will retry",
+                                    e));
     private long rounds;
 
     public IdentityExchange(

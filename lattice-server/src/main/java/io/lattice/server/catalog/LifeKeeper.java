@@ -52,7 +52,10 @@ public final class LifeKeeper implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-life"),
                     this::pause,
                     this::poll,
-                    e -> LOG.warn("cannot check whether the other nodes belong to the same copy of this cluster; will retry", e));
+                    e ->
+                            LOG.warn(
+                                    "cannot check whether the other nodes belong to the same copy of this cluster; will retry",
+                                    e));
 
     /// The life that each of this node's logs would stand for, by group.
     private final Map<String, Life> logs = new ConcurrentHashMap<>();
@@ -257,7 +260,8 @@ public final class LifeKeeper implements AutoCloseable {
             if (own.equals(life.current())
                     && (lives.size() == nodes.size() || lives.stream().anyMatch(Life::getSealed))) {
                 LOG.info(
-                        "all nodes know the cluster's incarnation {}: peer calls that name no incarnation are now refused", own.getId());
+                        "all nodes know the cluster's incarnation {}: peer calls that name no incarnation are now refused",
+                        own.getId());
                 adopt(own.toBuilder().setSealed(true).build());
             }
         }

@@ -67,7 +67,10 @@ public final class OwnCatalog implements FollowedCatalog {
                     Thread.ofVirtual().name("lattice-catalog"),
                     this::pause,
                     this::poll,
-                    e -> LOG.error("cannot update this node's copy of the catalog of tenants; will retry", e));
+                    e ->
+                            LOG.error(
+                                    "cannot update this node's copy of the catalog of tenants; will retry",
+                                    e));
     private long polledNanos = System.nanoTime();
     private volatile long confirmedNanos = System.nanoTime() - FRESH.toNanos();
 
@@ -130,7 +133,9 @@ public final class OwnCatalog implements FollowedCatalog {
                 }
                 reason = "run `lattice node add %s %s`".formatted(nodeId, raftAddress);
             } catch (StatusRuntimeException e) {
-                reason = "cannot read the catalog from the nodes in cluster.join: " + e.getStatus().getDescription();
+                reason =
+                        "cannot read the catalog from the nodes in cluster.join: "
+                                + e.getStatus().getDescription();
             }
             if (System.nanoTime() - remindedNanos >= REMINDER.toNanos()) {
                 remindedNanos = System.nanoTime();
@@ -330,7 +335,9 @@ public final class OwnCatalog implements FollowedCatalog {
             examinedRevision = response.getRevision();
             return new Read(manifest.held());
         } catch (IOException e) {
-            LOG.error("cannot accept the new catalog of tenants, so this node keeps using the previous one", e);
+            LOG.error(
+                    "cannot accept the new catalog of tenants, so this node keeps using the previous one",
+                    e);
             throw unreadable(e);
         } finally {
             reading.unlock();

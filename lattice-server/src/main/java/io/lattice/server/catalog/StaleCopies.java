@@ -56,7 +56,10 @@ public final class StaleCopies implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-stale-copies"),
                     () -> PAUSE,
                     this::round,
-                    e -> LOG.warn("cannot ask the other groups whether they have newer copies of this node's tenants; will retry", e));
+                    e ->
+                            LOG.warn(
+                                    "cannot ask the other groups whether they have newer copies of this node's tenants; will retry",
+                                    e));
 
     /// The folders that a restore has left for this start. A group among them was restored to the same point
     /// as this node's groups, so nothing waits for it.

@@ -84,7 +84,8 @@ final class BackupKeys {
             ConfigKey.optional(
                     "encryption.keyring_command",
                     ValueType.someOf(
-                            ValueType.text(Pattern.compile("\\P{Cc}+"), "a string that is not empty")));
+                            ValueType.text(
+                                    Pattern.compile("\\P{Cc}+"), "a string that is not empty")));
 
     private BackupKeys() {}
 
@@ -132,7 +133,8 @@ final class BackupKeys {
                 && !settings.isBroken(HOLD_MAX)) {
             settings.report(
                     HOLD_MAX,
-                    "%s is too short: it must be longer than backup.interval, which is %s".formatted(Durations.format(holdMax), Durations.format(interval)));
+                    "%s is too short: it must be longer than backup.interval, which is %s"
+                            .formatted(Durations.format(holdMax), Durations.format(interval)));
         }
         S3Options s3 =
                 new S3Options(
@@ -149,7 +151,8 @@ final class BackupKeys {
                 && (s3.sse() == null || !s3.sse().startsWith("aws:kms"))) {
             settings.report(
                     S3_SSE_KMS_KEY_ID,
-                    "the KMS key %s can be used only if backup.s3_sse is \"aws:kms\" or \"aws:kms:dsse\"".formatted(ValueType.quote(s3.sseKmsKeyId())));
+                    "the KMS key %s can be used only if backup.s3_sse is \"aws:kms\" or \"aws:kms:dsse\""
+                            .formatted(ValueType.quote(s3.sseKmsKeyId())));
         }
         return new BackupConfig(
                 to,
@@ -169,11 +172,15 @@ final class BackupKeys {
         }
         if (command != null) {
             settings.report(
-                    KEYRING_COMMAND, "cannot be used together with encryption.keyring_path. Set only one of them.");
+                    KEYRING_COMMAND,
+                    "cannot be used together with encryption.keyring_path. Set only one of them.");
         }
         requireOutside(settings, KEYRING, file, paths);
         if (to instanceof Location.Folder(var folder) && file.startsWith(folder)) {
-            settings.report(KEYRING, "the keyring %s is inside backup.to, with the backups that it protects. Move it to a path outside backup.to.".formatted(ValueType.quote(file.toString())));
+            settings.report(
+                    KEYRING,
+                    "the keyring %s is inside backup.to, with the backups that it protects. Move it to a path outside backup.to."
+                            .formatted(ValueType.quote(file.toString())));
         }
         if (!settings.isBroken(KEYRING)) {
             requireKeyring(settings, file);
@@ -186,7 +193,9 @@ final class BackupKeys {
             var _ = KeyringFile.read(file);
         } catch (KeyringException e) {
             settings.report(
-                    KEYRING, "%s is not a valid keyring: %s".formatted(ValueType.quote(file.toString()), e.problem()));
+                    KEYRING,
+                    "%s is not a valid keyring: %s"
+                            .formatted(ValueType.quote(file.toString()), e.problem()));
         } catch (IOException e) {
             settings.report(KEYRING, String.valueOf(e.getMessage()));
         }
@@ -195,7 +204,10 @@ final class BackupKeys {
     private static @Nullable Path readable(Settings settings, ConfigKey<Path> key) {
         Path file = settings.getPath(key);
         if (file != null && (!Files.isRegularFile(file) || !Files.isReadable(file))) {
-            settings.report(key, "cannot read %s. Check that it exists, is a regular file, and is readable by this user.".formatted(ValueType.quote(file.toString())));
+            settings.report(
+                    key,
+                    "cannot read %s. Check that it exists, is a regular file, and is readable by this user."
+                            .formatted(ValueType.quote(file.toString())));
         }
         return file;
     }
@@ -206,7 +218,8 @@ final class BackupKeys {
         if (path.startsWith(paths.dataDir()) || path.startsWith(paths.walDir())) {
             settings.report(
                     key,
-                    "%s is inside the node's data or log directory. Choose a path outside paths.data_dir and paths.wal_dir.".formatted(ValueType.quote(path.toString())));
+                    "%s is inside the node's data or log directory. Choose a path outside paths.data_dir and paths.wal_dir."
+                            .formatted(ValueType.quote(path.toString())));
         }
     }
 }

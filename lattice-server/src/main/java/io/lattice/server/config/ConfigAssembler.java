@@ -95,8 +95,7 @@ final class ConfigAssembler {
                 ConfigRules.check(
                         controlPlane, cluster, grpc, storage, tenants, telemetry, tuning)) {
             if (violation.keys().stream().noneMatch(settings::isBroken)) {
-                settings.report(
-                        violation.keys().getFirst(), violation.message());
+                settings.report(violation.keys().getFirst(), violation.message());
             }
         }
         List<Problem> problems = settings.problems();
@@ -287,7 +286,8 @@ final class ConfigAssembler {
         if (isOtherThanDirectory(path)) {
             settings.report(
                     key,
-                    "%s exists, but is not a directory. Give a directory, or a path where one can be created.".formatted(ValueType.quote(path.toString())));
+                    "%s exists, but is not a directory. Give a directory, or a path where one can be created."
+                            .formatted(ValueType.quote(path.toString())));
         }
         return path;
     }
@@ -365,7 +365,12 @@ final class ConfigAssembler {
             boolean alone = privateKey == null && publicKey != null;
             settings.report(
                     alone ? ConfigKeys.AUTH_JWT_PUBLIC_KEY : ConfigKeys.AUTH_JWT_PRIVATE_KEY,
-                    "cannot load the JWT keys for auth.jwt_sign_method \"%s\": %s".formatted(method, e instanceof NoSuchFileException ? e.getMessage() + " does not exist" : e.getMessage()));
+                    "cannot load the JWT keys for auth.jwt_sign_method \"%s\": %s"
+                            .formatted(
+                                    method,
+                                    e instanceof NoSuchFileException
+                                            ? e.getMessage() + " does not exist"
+                                            : e.getMessage()));
             return null;
         }
     }
@@ -379,7 +384,8 @@ final class ConfigAssembler {
         } catch (IOException e) {
             settings.report(
                     ConfigKeys.CLUSTER_NODE_ID,
-                    "not set, and the host name, which is the default, cannot be read (%s). Set it to %s.".formatted(e, ConfigKeys.CLUSTER_NODE_ID.type().expected()));
+                    "not set, and the host name, which is the default, cannot be read (%s). Set it to %s."
+                            .formatted(e, ConfigKeys.CLUSTER_NODE_ID.type().expected()));
             return FALLBACK_NODE_ID;
         }
         if (ConfigKeys.CLUSTER_NODE_ID.type().accepts().test(name)) {
@@ -387,7 +393,10 @@ final class ConfigAssembler {
         }
         settings.report(
                 ConfigKeys.CLUSTER_NODE_ID,
-                "not set, and the host name %s, which is the default, is not a valid node ID. Set it to %s.".formatted(ValueType.quote(name), ConfigKeys.CLUSTER_NODE_ID.type().expected()));
+                "not set, and the host name %s, which is the default, is not a valid node ID. Set it to %s."
+                        .formatted(
+                                ValueType.quote(name),
+                                ConfigKeys.CLUSTER_NODE_ID.type().expected()));
         return FALLBACK_NODE_ID;
     }
 

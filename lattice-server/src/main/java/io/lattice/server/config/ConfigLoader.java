@@ -96,12 +96,7 @@ public final class ConfigLoader {
         try {
             return TextFiles.read(file, StandardCharsets.UTF_8);
         } catch (IOException e) {
-            throw new ConfigException(
-                    List.of(
-                            new Problem(
-                                    file.toString(),
-                                    "file",
-                                    unreadable(e))));
+            throw new ConfigException(List.of(new Problem(file.toString(), "file", unreadable(e))));
         }
     }
 
@@ -260,9 +255,7 @@ public final class ConfigLoader {
                     } else if (looksLikeKey(variable)
                             && !OF_A_SERVICE.matcher(variable + "=" + text).matches()) {
                         settings.report(
-                                place,
-                                variable,
-                                unknown("variable", variable, keys.keySet()));
+                                place, variable, unknown("variable", variable, keys.keySet()));
                     }
                 });
     }
@@ -345,7 +338,8 @@ public final class ConfigLoader {
         return switch (e) {
             case NoSuchFileException _ -> "the configuration file does not exist";
             case AccessDeniedException _ -> "cannot read the configuration file: permission denied";
-            case CharacterCodingException _ -> "the configuration file is not valid UTF-8. Save it in UTF-8.";
+            case CharacterCodingException _ ->
+                    "the configuration file is not valid UTF-8. Save it in UTF-8.";
             default -> "cannot read the configuration file: " + e;
         };
     }

@@ -94,7 +94,8 @@ final class ConfigRules {
         for (URI endpoint : controlPlane.endpoints()) {
             if ("https".equals(endpoint.getScheme()) && controlPlane.tls() == null) {
                 add(
-                        "%s uses https, but there are no TLS files for it. Set tls_chain_path, tls_key_path and tls_ca_path in [control_plane], or give the client port a certificate, a key and a CA.".formatted(ValueType.quote(endpoint.toString())),
+                        "%s uses https, but there are no TLS files for it. Set tls_chain_path, tls_key_path and tls_ca_path in [control_plane], or give the client port a certificate, a key and a CA."
+                                .formatted(ValueType.quote(endpoint.toString())),
                         ConfigKeys.CONTROL_PLANE_ENDPOINTS,
                         ConfigKeys.CONTROL_PLANE_TLS_CHAIN,
                         ConfigKeys.CONTROL_PLANE_TLS_KEY,
@@ -132,7 +133,8 @@ final class ConfigRules {
         }
         if (cluster.join().stream().anyMatch(HostPort::isWildcard)) {
             add(
-                    "%s contains a wildcard address. List addresses that this node can connect to.".formatted(cluster.join()),
+                    "%s contains a wildcard address. List addresses that this node can connect to."
+                            .formatted(cluster.join()),
                     PlacementKeys.CLUSTER_JOIN);
         }
     }
@@ -159,7 +161,8 @@ final class ConfigRules {
             }
             if (peer.raftAddress().isWildcard()) {
                 add(
-                        "%s is a wildcard address. List addresses that the other nodes can connect to.".formatted(peer.raftAddress()),
+                        "%s is a wildcard address. List addresses that the other nodes can connect to."
+                                .formatted(peer.raftAddress()),
                         ConfigKeys.CLUSTER_PEERS);
             }
         }
@@ -176,14 +179,16 @@ final class ConfigRules {
                         self -> raftAddress(cluster, self),
                         () ->
                                 add(
-                                        "%s does not include this node, whose cluster.node_id is %s. Add an entry for it, or correct cluster.node_id.".formatted(cluster.peers(), cluster.nodeId()),
+                                        "%s does not include this node, whose cluster.node_id is %s. Add an entry for it, or correct cluster.node_id."
+                                                .formatted(cluster.peers(), cluster.nodeId()),
                                         ConfigKeys.CLUSTER_PEERS,
                                         ConfigKeys.CLUSTER_NODE_ID,
                                         PlacementKeys.CLUSTER_JOIN));
         if (cluster.raftAddress().isWildcard()
                 || cluster.raftAddress().port() == HostPort.ANY_PORT) {
             add(
-                    "the other nodes cannot connect to %s. Give an address with a specific host and port.".formatted(cluster.raftAddress()),
+                    "the other nodes cannot connect to %s. Give an address with a specific host and port."
+                            .formatted(cluster.raftAddress()),
                     ConfigKeys.CLUSTER_RAFT_ADDRESS);
         }
     }
@@ -191,7 +196,8 @@ final class ConfigRules {
     private void raftAddress(Cluster cluster, Peer self) {
         if (!self.raftAddress().equals(cluster.raftAddress())) {
             add(
-                    "%s differs from %s, the address of %s in cluster.peers. Use the same address, or remove this key.".formatted(cluster.raftAddress(), self.raftAddress(), self.nodeId()),
+                    "%s differs from %s, the address of %s in cluster.peers. Use the same address, or remove this key."
+                            .formatted(cluster.raftAddress(), self.raftAddress(), self.nodeId()),
                     ConfigKeys.CLUSTER_RAFT_ADDRESS,
                     ConfigKeys.CLUSTER_PEERS,
                     ConfigKeys.CLUSTER_NODE_ID);
@@ -201,7 +207,8 @@ final class ConfigRules {
                 && cluster.raftBinds().stream().allMatch(HostPort::isLoopback)
                 && !self.raftAddress().isLoopback()) {
             add(
-                    "%s is a loopback address, but the other nodes connect to this node at %s. Listen on that address, or on 0.0.0.0.".formatted(cluster.raftBind(), self.raftAddress()),
+                    "%s is a loopback address, but the other nodes connect to this node at %s. Listen on that address, or on 0.0.0.0."
+                            .formatted(cluster.raftBind(), self.raftAddress()),
                     ConfigKeys.CLUSTER_RAFT_BIND,
                     ConfigKeys.CLUSTER_PEERS,
                     ConfigKeys.CLUSTER_NODE_ID);
@@ -211,14 +218,16 @@ final class ConfigRules {
     private void plainBinds(GrpcListener grpc) {
         if (grpc.insecure() && !grpc.plainBinds().isEmpty()) {
             add(
-                    "cannot be set if the client port has no TLS. Move %s to listeners.grpc.more_binds.".formatted(grpc.plainBinds()),
+                    "cannot be set if the client port has no TLS. Move %s to listeners.grpc.more_binds."
+                            .formatted(grpc.plainBinds()),
                     ConfigKeys.GRPC_PLAIN_BINDS,
                     ConfigKeys.GRPC_INSECURE);
         }
         for (ListenAddress plain : grpc.plainBinds()) {
             if (grpc.binds().stream().anyMatch(plain::collidesWith)) {
                 add(
-                        "%s cannot serve plain text, because the same port already serves TLS. Choose another port.".formatted(plain),
+                        "%s cannot serve plain text, because the same port already serves TLS. Choose another port."
+                                .formatted(plain),
                         ConfigKeys.GRPC_PLAIN_BINDS,
                         ConfigKeys.GRPC_BIND,
                         ConfigKeys.GRPC_MORE_BINDS);
@@ -229,14 +238,16 @@ final class ConfigRules {
     private void listener(GrpcListener grpc) {
         if (grpc.minTlsVersion().compareTo(grpc.maxTlsVersion()) > 0) {
             add(
-                    "%s is lower than listeners.grpc.min_tls_version, which is %s".formatted(grpc.maxTlsVersion(), grpc.minTlsVersion()),
+                    "%s is lower than listeners.grpc.min_tls_version, which is %s"
+                            .formatted(grpc.maxTlsVersion(), grpc.minTlsVersion()),
                     ConfigKeys.GRPC_MAX_TLS_VERSION,
                     ConfigKeys.GRPC_MIN_TLS_VERSION);
         }
         if (!grpc.allBinds().containsAll(grpc.httpBinds())
                 || grpc.httpBinds().containsAll(grpc.allBinds())) {
             add(
-                    "invalid value %s: expected some of the client port's addresses %s, but not all, because gRPC needs one".formatted(grpc.httpBinds(), grpc.allBinds()),
+                    "invalid value %s: expected some of the client port's addresses %s, but not all, because gRPC needs one"
+                            .formatted(grpc.httpBinds(), grpc.allBinds()),
                     ConfigKeys.GRPC_HTTP_BINDS,
                     ConfigKeys.GRPC_BIND,
                     ConfigKeys.GRPC_MORE_BINDS,
@@ -248,7 +259,8 @@ final class ConfigRules {
         for (URI url : telemetry.metricsUrls()) {
             if (grpc.insecure() && ListenAddress.isSecured(url)) {
                 add(
-                        "%s needs the certificate of the client port, which has no TLS. Use an http URL, or turn on TLS for clients.".formatted(ValueType.quote(url.toString())),
+                        "%s needs the certificate of the client port, which has no TLS. Use an http URL, or turn on TLS for clients."
+                                .formatted(ValueType.quote(url.toString())),
                         ConfigKeys.TELEMETRY_METRICS_URLS,
                         ConfigKeys.GRPC_INSECURE);
             }
@@ -264,7 +276,8 @@ final class ConfigRules {
         }
         if (!admin.identities().isEmpty()) {
             add(
-                    "the administrators %s cannot be identified, because the client port does not ask for client certificates. Turn on TLS with client certificates, or remove this setting.".formatted(admin.identities()),
+                    "the administrators %s cannot be identified, because the client port does not ask for client certificates. Turn on TLS with client certificates, or remove this setting."
+                            .formatted(admin.identities()),
                     ConfigKeys.ADMIN_IDENTITIES,
                     ConfigKeys.GRPC_INSECURE,
                     ConfigKeys.GRPC_CLIENT_CERTIFICATES);
@@ -282,7 +295,8 @@ final class ConfigRules {
         for (ListenAddress bind : grpc.allBinds()) {
             if (bind.collidesWith(cluster.raftBind())) {
                 add(
-                        "%s uses the same port as listeners.grpc.bind %s. Choose another port.".formatted(cluster.raftBind(), bind),
+                        "%s uses the same port as listeners.grpc.bind %s. Choose another port."
+                                .formatted(cluster.raftBind(), bind),
                         ConfigKeys.CLUSTER_RAFT_BIND,
                         ConfigKeys.GRPC_BIND,
                         ConfigKeys.GRPC_MORE_BINDS,
@@ -296,7 +310,8 @@ final class ConfigRules {
         for (ListenAddress bind : grpc.allBinds()) {
             if (metrics.collidesWith(bind)) {
                 add(
-                        "%s uses the same port as listeners.grpc.bind %s. Choose another port.".formatted(metrics, bind),
+                        "%s uses the same port as listeners.grpc.bind %s. Choose another port."
+                                .formatted(metrics, bind),
                         ConfigKeys.TELEMETRY_METRICS_BIND,
                         ConfigKeys.GRPC_BIND,
                         ConfigKeys.GRPC_MORE_BINDS,
@@ -305,7 +320,8 @@ final class ConfigRules {
         }
         if (metrics.collidesWith(cluster.raftBind())) {
             add(
-                    "%s uses the same port as cluster.raft_bind %s. Choose another port.".formatted(metrics, cluster.raftBind()),
+                    "%s uses the same port as cluster.raft_bind %s. Choose another port."
+                            .formatted(metrics, cluster.raftBind()),
                     ConfigKeys.TELEMETRY_METRICS_BIND,
                     ConfigKeys.CLUSTER_RAFT_BIND);
         }
@@ -315,7 +331,8 @@ final class ConfigRules {
         int quorum = storage.durability().quorumSize();
         if (quorum != cluster.majority()) {
             add(
-                    "invalid value %d: expected %d, the majority of the %d voter(s) in cluster.peers. Correct it, or remove this key.".formatted(quorum, cluster.majority(), cluster.peers().size()),
+                    "invalid value %d: expected %d, the majority of the %d voter(s) in cluster.peers. Correct it, or remove this key."
+                            .formatted(quorum, cluster.majority(), cluster.peers().size()),
                     ConfigKeys.DURABILITY_QUORUM_SIZE,
                     ConfigKeys.CLUSTER_PEERS,
                     PlacementKeys.CLUSTER_JOIN);
@@ -333,7 +350,9 @@ final class ConfigRules {
                                     ? " is inside paths.data_dir " + data
                                     : " contains paths.data_dir " + data;
             add(
-                    ValueType.quote(wal.toString()) + relation + ". Use two separate directories, neither inside the other.",
+                    ValueType.quote(wal.toString())
+                            + relation
+                            + ". Use two separate directories, neither inside the other.",
                     ConfigKeys.PATHS_WAL_DIR,
                     ConfigKeys.PATHS_DATA_DIR);
         }
@@ -342,7 +361,10 @@ final class ConfigRules {
     private void leases(Tenants tenants) {
         if (tenants.leaseTtlDefault().compareTo(tenants.leaseTtlMax()) > 0) {
             add(
-                    "%d is too large: it must be at most tenants.lease_ttl_max_ms, which is %d".formatted(tenants.leaseTtlDefault().toMillis(), tenants.leaseTtlMax().toMillis()),
+                    "%d is too large: it must be at most tenants.lease_ttl_max_ms, which is %d"
+                            .formatted(
+                                    tenants.leaseTtlDefault().toMillis(),
+                                    tenants.leaseTtlMax().toMillis()),
                     ConfigKeys.TENANTS_LEASE_TTL_DEFAULT,
                     ConfigKeys.TENANTS_LEASE_TTL_MAX);
         }
@@ -355,7 +377,8 @@ final class ConfigRules {
             String other = keyspaces.put(StandaloneManifest.keyspace(name), name);
             if (other != null) {
                 add(
-                        "the tenant name %s happens to hash to the same keyspace as tenant %s. Choose another name for the new tenant.".formatted(ValueType.quote(name), other),
+                        "the tenant name %s happens to hash to the same keyspace as tenant %s. Choose another name for the new tenant."
+                                .formatted(ValueType.quote(name), other),
                         TenantKeys.of(name, TenantKeys.IDENTITIES));
             }
             TenantConfig tenant = Objects.requireNonNull(tenants.tenants().get(name));
@@ -363,7 +386,8 @@ final class ConfigRules {
                 String holder = serverNames.putIfAbsent(serverName, name);
                 if (holder != null && !holder.equals(name)) {
                     add(
-                            "%s already selects tenant %s. A server name can belong to only one tenant.".formatted(ValueType.quote(serverName), holder),
+                            "%s already selects tenant %s. A server name can belong to only one tenant."
+                                    .formatted(ValueType.quote(serverName), holder),
                             TenantKeys.of(name, TenantKeys.SERVER_NAMES),
                             TenantKeys.of(holder, TenantKeys.SERVER_NAMES));
                 }
@@ -376,20 +400,25 @@ final class ConfigRules {
         long electionMax = raft.electionTimeoutMax().toMillis();
         if (electionMin >= electionMax) {
             add(
-                    "%d is too small: it must be more than raft.election_timeout_min_ms, which is %d".formatted(electionMax, electionMin),
+                    "%d is too small: it must be more than raft.election_timeout_min_ms, which is %d"
+                            .formatted(electionMax, electionMin),
                     ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX,
                     ConfigKeys.RAFT_ELECTION_TIMEOUT_MIN);
         }
         long request = limits.requestTimeout().toMillis();
         if (request < 2 * electionMax) {
             add(
-                    "%d is too small: it must be at least %d, twice raft.election_timeout_max_ms, so that a request can wait out an election".formatted(request, 2 * electionMax),
+                    "%d is too small: it must be at least %d, twice raft.election_timeout_max_ms, so that a request can wait out an election"
+                            .formatted(request, 2 * electionMax),
                     ConfigKeys.LIMITS_REQUEST_TIMEOUT,
                     ConfigKeys.RAFT_ELECTION_TIMEOUT_MAX);
         }
         if (admin.drainTimeout().compareTo(admin.shutdownTimeout()) >= 0) {
             add(
-                    "%d is too large: it must be less than admin.shutdown_timeout_ms, which is %d".formatted(admin.drainTimeout().toMillis(), admin.shutdownTimeout().toMillis()),
+                    "%d is too large: it must be less than admin.shutdown_timeout_ms, which is %d"
+                            .formatted(
+                                    admin.drainTimeout().toMillis(),
+                                    admin.shutdownTimeout().toMillis()),
                     ConfigKeys.ADMIN_DRAIN_TIMEOUT,
                     ConfigKeys.ADMIN_SHUTDOWN_TIMEOUT);
         }

@@ -45,7 +45,9 @@ final class Contradictions {
                     && UNEXPANDED.matcher(value.toString()).find()) {
                 found.add(
                         settings.problem(
-                                key, "%s is used literally, because ~ and variables are not expanded. Write the full path.".formatted(settings.written(key))));
+                                key,
+                                "%s is used literally, because ~ and variables are not expanded. Write the full path."
+                                        .formatted(settings.written(key))));
             }
         }
     }
@@ -56,7 +58,15 @@ final class Contradictions {
                 && settings.getOrDefault(BackupKeys.RETENTION)
                                 .compareTo(settings.getOrDefault(BackupKeys.INTERVAL))
                         < 0) {
-            found.add(settings.problem(BackupKeys.RETENTION, "%s is too short: it must be at least backup.interval, which is %s".formatted(Durations.format(settings.getOrDefault(BackupKeys.RETENTION)), Durations.format(settings.getOrDefault(BackupKeys.INTERVAL)))));
+            found.add(
+                    settings.problem(
+                            BackupKeys.RETENTION,
+                            "%s is too short: it must be at least backup.interval, which is %s"
+                                    .formatted(
+                                            Durations.format(
+                                                    settings.getOrDefault(BackupKeys.RETENTION)),
+                                            Durations.format(
+                                                    settings.getOrDefault(BackupKeys.INTERVAL)))));
         }
         if (to instanceof Location.Bucket) {
             URI endpoint = settings.get(BackupKeys.S3_ENDPOINT);
@@ -81,7 +91,10 @@ final class Contradictions {
                                                 "has no effect: backup.to is not set, so there is no backup. Set backup.to to \"s3://bucket/prefix\", or remove this key.")
                                         : settings.problem(
                                                 BackupKeys.TO,
-                                                "%s is a folder on the node's own disk, although %s is set. To back up to S3, write \"s3://bucket/prefix\".".formatted(settings.written(BackupKeys.TO), key.name()))));
+                                                "%s is a folder on the node's own disk, although %s is set. To back up to S3, write \"s3://bucket/prefix\"."
+                                                        .formatted(
+                                                                settings.written(BackupKeys.TO),
+                                                                key.name()))));
     }
 
     private void requireUnset(boolean ignored, List<ConfigKey<?>> keys, String message) {

@@ -51,13 +51,17 @@ record NamedTables(
                 settings.report(
                         place,
                         section,
-                        "invalid name %s: expected %s".formatted(ValueType.quote(name), names.expected()));
+                        "invalid name %s: expected %s"
+                                .formatted(ValueType.quote(name), names.expected()));
             } else if (value instanceof TomlTable table) {
                 found.accept(name);
                 settings.section(section + "." + name, place);
                 readTable(name, table, places);
             } else {
-                settings.report(place, section + "." + name, ConfigLoader.notASection(section + "." + name, value));
+                settings.report(
+                        place,
+                        section + "." + name,
+                        ConfigLoader.notASection(section + "." + name, value));
             }
         }
     }
@@ -73,10 +77,7 @@ record NamedTables(
             if (key != null) {
                 settings.put(key, Objects.requireNonNull(table.get(List.of(part))), place);
             } else {
-                settings.report(
-                        place,
-                        dotted,
-                        ConfigLoader.unknown("key", dotted, known.keySet()));
+                settings.report(place, dotted, ConfigLoader.unknown("key", dotted, known.keySet()));
             }
         }
     }

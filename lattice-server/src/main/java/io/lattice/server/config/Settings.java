@@ -88,7 +88,10 @@ final class Settings {
         Raw given = raw.get(key.name());
         if (given == null) {
             if (key.required()) {
-                report(key, "this required key is missing. Set it to %s.".formatted(key.type().expected()));
+                report(
+                        key,
+                        "this required key is missing. Set it to %s."
+                                .formatted(key.type().expected()));
             }
             return key.defaultValue();
         }

@@ -74,10 +74,15 @@ final class SourceKeys {
         List<URI> urls = Objects.requireNonNullElse(settings.get(endpoints), List.of());
         for (URI url : urls) {
             if (url.getPort() < 0) {
-                settings.report(endpoints, "%s has no port. Add etcd's client port, usually 2379.".formatted(url));
+                settings.report(
+                        endpoints,
+                        "%s has no port. Add etcd's client port, usually 2379.".formatted(url));
             } else if (!"https".equals(url.getScheme())
                     && (settings.has(ca) || settings.has(certificate))) {
-                settings.report(endpoints, "%s does not use https, although TLS files are set for this source. Use https URLs, or remove the TLS files from the section.".formatted(url));
+                settings.report(
+                        endpoints,
+                        "%s does not use https, although TLS files are set for this source. Use https URLs, or remove the TLS files from the section."
+                                .formatted(url));
             }
         }
         requireWith(settings, key, certificate);
@@ -97,7 +102,10 @@ final class SourceKeys {
 
     private static void requireWith(Settings settings, ConfigKey<Path> needed, ConfigKey<?> given) {
         if (settings.has(given) && !settings.has(needed)) {
-            settings.report(needed, "this key is missing. It is required because %s is set.".formatted(given.name()));
+            settings.report(
+                    needed,
+                    "this key is missing. It is required because %s is set."
+                            .formatted(given.name()));
         }
     }
 }

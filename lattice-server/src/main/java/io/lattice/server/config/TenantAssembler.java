@@ -84,7 +84,12 @@ final class TenantAssembler {
                             : settings.has(ownMode)
                                     ? ownMode
                                     : ConfigKeys.TENANTS_COMPACTION_RETENTION,
-                    "invalid retention " + retention + ": expected " + (mode == Retention.Mode.REVISION ? "a number of revisions if auto_compaction_mode is \"revision\"" : "at most 8760 hours if auto_compaction_mode is \"periodic\""));
+                    "invalid retention "
+                            + retention
+                            + ": expected "
+                            + (mode == Retention.Mode.REVISION
+                                    ? "a number of revisions if auto_compaction_mode is \"revision\""
+                                    : "at most 8760 hours if auto_compaction_mode is \"periodic\""));
         }
         return CompactionPolicy.OFF;
     }
@@ -114,7 +119,8 @@ final class TenantAssembler {
         if (culprit != null) {
             settings.report(
                     culprit,
-                    "the lease TTLs must be in ascending order, but the minimum is %d ms, the default %d ms and the maximum %d ms. Values that the tenant does not set come from [tenants].".formatted(min.toMillis(), defaultTtl.toMillis(), max.toMillis()));
+                    "the lease TTLs must be in ascending order, but the minimum is %d ms, the default %d ms and the maximum %d ms. Values that the tenant does not set come from [tenants]."
+                            .formatted(min.toMillis(), defaultTtl.toMillis(), max.toMillis()));
         }
         // If the tenant sets none of the keys, the section tenants contradicts itself, and
         // ConfigRules reports that.

@@ -168,9 +168,7 @@ final class TlsAssembler {
         if (rules.revoked() != null) {
             TlsMaterial.problems(files).stream()
                     .filter(problem -> problem.part() == TlsMaterial.Part.REVOKED)
-                    .forEach(problem ->
-                            settings.report(
-                                    ConfigKeys.CLUSTER_CRL, problem.message()));
+                    .forEach(problem -> settings.report(ConfigKeys.CLUSTER_CRL, problem.message()));
         }
         return files;
     }
@@ -195,7 +193,8 @@ final class TlsAssembler {
                     .filter(key -> key != null && settings.has(key))
                     .forEach(key ->
                             settings.report(
-                                    key, "can be set only if this port uses TLS and checks certificates against a CA"));
+                                    key,
+                                    "can be set only if this port uses TLS and checks certificates against a CA"));
             return PeerRules.NONE;
         }
         return new PeerRules(
@@ -227,7 +226,9 @@ final class TlsAssembler {
             return null;
         }
         for (ConfigKey<Path> key : missing) {
-            settings.report(key, "this path is missing. It is required because the other TLS files are set.");
+            settings.report(
+                    key,
+                    "this path is missing. It is required because the other TLS files are set.");
         }
         Path chain = settings.getPath(chainKey);
         Path key = settings.getPath(keyKey);

@@ -28,7 +28,9 @@ final class AuthOptions {
             settings.set("auth.bcrypt_cost", cost, "bcrypt-cost");
         } else {
             // As in etcd. The nearest valid cost could make a login take days.
-            notices.add("--bcrypt-cost: %s is outside the range 4 to 31, so the default is used".formatted(cost));
+            notices.add(
+                    "--bcrypt-cost: %s is outside the range 4 to 31, so the default is used"
+                            .formatted(cost));
         }
         settings.set(
                 "auth.certificate_users", options.isOn("client-cert-auth"), "client-cert-auth");
@@ -48,7 +50,8 @@ final class AuthOptions {
                 case "ttl" -> ttl(value);
                 case "" ->
                         throw OptionException.of(
-                                "invalid option \"%s\" in --auth-token: expected NAME=VALUE".formatted(part));
+                                "invalid option \"%s\" in --auth-token: expected NAME=VALUE"
+                                        .formatted(part));
                 default ->
                         // As in etcd.
                         notices.add(
@@ -62,14 +65,17 @@ final class AuthOptions {
         String nanos = ValueKind.DURATION.kept(ttl);
         if (nanos == null) {
             throw OptionException.of(
-                    "invalid value \"%s\" for ttl in --auth-token: expected a duration such as 10m".formatted(ttl));
+                    "invalid value \"%s\" for ttl in --auth-token: expected a duration such as 10m"
+                            .formatted(ttl));
         }
         // As in etcd, zero stands for the default.
         if (!nanos.equals("0")) {
             long given = Long.parseLong(nanos) / 1_000_000_000;
             long seconds = ConfigLoader.clamp("auth.token_ttl_seconds", given);
             if (seconds != given) {
-                notices.add("--auth-token: ttl=%s is outside the supported range, so %ds is used".formatted(ttl, seconds));
+                notices.add(
+                        "--auth-token: ttl=%s is outside the supported range, so %ds is used"
+                                .formatted(ttl, seconds));
             }
             settings.set("auth.token_ttl_seconds", seconds, TOKEN);
         }

@@ -89,7 +89,9 @@ public sealed interface EtcdCommandLine {
             }
         } else {
             if (!options.names().equals(Set.of("config-file"))) {
-                notices.add("--config-file is set, so all other options on the command line are ignored. The command line has: " + options.names());
+                notices.add(
+                        "--config-file is set, so all other options on the command line are ignored. The command line has: "
+                                + options.names());
             }
             options = new GivenOptions();
             notices.addAll(OptionFile.read(workingDirectory.resolve(file), options));

@@ -35,7 +35,11 @@ record FeatureGates(boolean checksAtStart) {
             String value = ValueKind.BOOLEAN.kept(gate.substring(equals + 1).strip());
             if (!KNOWN.contains(name)) {
                 throw OptionException.of(
-                        "--feature-gates: unknown feature gate \"%s\" (the gates are %s)%s".formatted(name, String.join(", ", KNOWN.stream().sorted().toList()), NameDistance.suggestion(name, KNOWN)));
+                        "--feature-gates: unknown feature gate \"%s\" (the gates are %s)%s"
+                                .formatted(
+                                        name,
+                                        String.join(", ", KNOWN.stream().sorted().toList()),
+                                        NameDistance.suggestion(name, KNOWN)));
             }
             if (equals < 0 || value == null) {
                 throw OptionException.of(

@@ -202,7 +202,9 @@ public final class InitialMembers {
                     DataFolder.home(folder),
                     MemberOptions.clusterName(token).equals(cluster) ? token : cluster);
         } catch (IOException e) {
-            LOG.warn("cannot save the initial members in the data directory, so keep passing --initial-cluster and --initial-cluster-token at later starts: {}", e.toString());
+            LOG.warn(
+                    "cannot save the initial members in the data directory, so keep passing --initial-cluster and --initial-cluster-token at later starts: {}",
+                    e.toString());
         }
     }
 

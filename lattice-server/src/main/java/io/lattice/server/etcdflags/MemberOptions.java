@@ -214,7 +214,8 @@ final class MemberOptions {
             int equals = member.indexOf('=');
             if (equals <= 0) {
                 throw OptionException.of(
-                        "invalid entry \"%s\" in --initial-cluster: expected NAME=URL".formatted(member));
+                        "invalid entry \"%s\" in --initial-cluster: expected NAME=URL"
+                                .formatted(member));
             }
             entries.add(
                     new Entry(

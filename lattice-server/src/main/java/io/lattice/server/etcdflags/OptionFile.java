@@ -80,7 +80,8 @@ final class OptionFile {
             text = TextFiles.read(path, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw OptionException.of(
-                    "cannot read --config-file %s as UTF-8 text: %s".formatted(path, FileFailures.reason(e)));
+                    "cannot read --config-file %s as UTF-8 text: %s"
+                            .formatted(path, FileFailures.reason(e)));
         }
         try {
             Node document = documentWithTabs(text);
@@ -90,8 +91,7 @@ final class OptionFile {
             return document;
         } catch (YAMLException e) {
             refuseOddSpace(text);
-            throw OptionException.of(
-                    "%s is not valid YAML: %s".formatted(path, e.getMessage()));
+            throw OptionException.of("%s is not valid YAML: %s".formatted(path, e.getMessage()));
         }
     }
 
@@ -211,7 +211,9 @@ final class OptionFile {
         }
         if (option == null) {
             // etcd ignores unknown keys too.
-            notices.add("%s: the unknown option \"%s\" is ignored%s".formatted(path, written, EtcdOptions.suggestion("", written)));
+            notices.add(
+                    "%s: the unknown option \"%s\" is ignored%s"
+                            .formatted(path, written, EtcdOptions.suggestion("", written)));
         } else if (option.kind() != ValueKind.FORGOTTEN) {
             String text = text(written, value, option.kind());
             // Without quotes, the default of the option "proxy" is a boolean in YAML.

@@ -71,7 +71,9 @@ final class OptionSettings {
         long value = ConfigLoader.clamp(key, given);
         if (value != given) {
             String unit = time ? "ms" : "";
-            notices.add("--%s: %d%s is outside the supported range, so %d%s is used".formatted(option, given, unit, value, unit));
+            notices.add(
+                    "--%s: %d%s is outside the supported range, so %d%s is used"
+                            .formatted(option, given, unit, value, unit));
         }
         set(key, value, option);
     }
@@ -112,9 +114,7 @@ final class OptionSettings {
         } catch (ConfigException e) {
             throw OptionException.of(
                     e.problems().stream()
-                            .map(problem ->
-                                    inOptions(
-                                            problem.key() + ": " + problem.message()))
+                            .map(problem -> inOptions(problem.key() + ": " + problem.message()))
                             .collect(Collectors.joining("\n")));
         }
     }

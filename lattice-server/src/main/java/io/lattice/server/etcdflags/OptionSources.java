@@ -40,7 +40,10 @@ final class OptionSources {
                 return true;
             }
             if (option == null) {
-                throw OptionException.ofUsage("flag provided but not defined: -" + name + EtcdOptions.suggestion("--", name));
+                throw OptionException.ofUsage(
+                        "flag provided but not defined: -"
+                                + name
+                                + EtcdOptions.suggestion("--", name));
             }
             String value;
             if (equals >= 0) {
@@ -78,7 +81,9 @@ final class OptionSources {
                 ? ""
                 : NameDistance.suggestion(
                         variable,
-                        EtcdOptions.current().stream().map(known -> variable(known.name())).toList());
+                        EtcdOptions.current().stream()
+                                .map(known -> variable(known.name()))
+                                .toList());
     }
 
     /// Reads variables such as `ETCD_NAME` for the options that are not on the command line.
@@ -93,7 +98,9 @@ final class OptionSources {
         // Container images use this variable to state which version they contain.
         String version = left.remove(variable("version"));
         if (version != null && !version.isEmpty()) {
-            notices.add("the environment variable %s=%s is ignored, because it does not set an option".formatted(variable("version"), version));
+            notices.add(
+                    "the environment variable %s=%s is ignored, because it does not set an option"
+                            .formatted(variable("version"), version));
         }
         for (EtcdOption option : EtcdOptions.byName().values()) {
             String variable = variable(option.name());
@@ -112,7 +119,11 @@ final class OptionSources {
         }
         left.keySet()
                 .forEach(variable ->
-                        notices.add("unrecognized environment variable " + variable + ": ignored" + suggestion(variable)));
+                        notices.add(
+                                "unrecognized environment variable "
+                                        + variable
+                                        + ": ignored"
+                                        + suggestion(variable)));
         return notices;
     }
 

@@ -54,7 +54,8 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
             }
             return new OwnCertificate(files, made, folder);
         } catch (IOException e) {
-            throw OptionException.of("cannot create a self-signed certificate in %s: %s".formatted(folder, e));
+            throw OptionException.of(
+                    "cannot create a self-signed certificate in %s: %s".formatted(folder, e));
         }
     }
 

@@ -302,7 +302,8 @@ final class PortOptions {
             case "TLS1.3" -> "1.3";
             default ->
                     throw OptionException.of(
-                            "invalid value \"%s\" for --%s: expected TLS1.2 or TLS1.3".formatted(options.text(option), option));
+                            "invalid value \"%s\" for --%s: expected TLS1.2 or TLS1.3"
+                                    .formatted(options.text(option), option));
         };
     }
 
@@ -315,7 +316,9 @@ final class PortOptions {
             if (CipherSuites.SOUND.contains(suite)) {
                 suites.add(suite);
             } else if (WEAK_SUITE.matcher(suite).matches()) {
-                notices.add("--cipher-suites: %s is ignored, because it has known weaknesses".formatted(suite));
+                notices.add(
+                        "--cipher-suites: %s is ignored, because it has known weaknesses"
+                                .formatted(suite));
             } else if (!SUITE_OF_TLS_1_3.matcher(suite).matches()) {
                 suites.add(suite);
             }

@@ -39,7 +39,8 @@ record PortUrl(boolean secured, ListenAddress address) {
                 return new PortUrl(scheme.endsWith("s"), address);
             }
         }
-        throw OptionException.of("invalid URL \"%s\" for --%s: expected %s".formatted(text, option, ALLOWED));
+        throw OptionException.of(
+                "invalid URL \"%s\" for --%s: expected %s".formatted(text, option, ALLOWED));
     }
 
     /// Decodes the percent escapes of a path. A path with a malformed escape is taken literally.
@@ -57,7 +58,8 @@ record PortUrl(boolean secured, ListenAddress address) {
         }
         if (urls.isEmpty() && options.has(option)) {
             throw OptionException.of(
-                    "invalid value \"%s\" for --%s: expected %s".formatted(options.text(option), option, ALLOWED));
+                    "invalid value \"%s\" for --%s: expected %s"
+                            .formatted(options.text(option), option, ALLOWED));
         }
         return urls.stream().distinct().toList();
     }
@@ -71,7 +73,8 @@ record PortUrl(boolean secured, ListenAddress address) {
                     && !host.contains(":")
                     && !host.matches("[0-9.]+")) {
                 throw OptionException.of(
-                        "invalid URL \"%s\" for --%s: expected an IP address or localhost to listen on, not a host name".formatted(url.uri(), option));
+                        "invalid URL \"%s\" for --%s: expected an IP address or localhost to listen on, not a host name"
+                                .formatted(url.uri(), option));
             }
         }
         return urls;

@@ -117,7 +117,8 @@ final class Translation {
                 case SAME, RENAMED -> {}
                 case NONE ->
                         notices.add(
-                                "--%s has no effect in Lattice: %s".formatted(name, option.meaning()));
+                                "--%s has no effect in Lattice: %s"
+                                        .formatted(name, option.meaning()));
                 case REFUSED -> {
                     if (kept.owner().isEmpty()) {
                         throw OptionException.of(
@@ -206,7 +207,8 @@ final class Translation {
         String nanos = ValueKind.DURATION.kept(plain ? given + (revisions ? "ns" : "h") : given);
         if (nanos == null) {
             throw OptionException.of(
-                    "invalid value \"%s\" for --%s: expected a number of hours or revisions, or a duration such as 30m".formatted(given, RETENTION));
+                    "invalid value \"%s\" for --%s: expected a number of hours or revisions, or a duration such as 30m"
+                            .formatted(given, RETENTION));
         }
         long amount = Long.parseLong(nanos);
         String kept = revisions || amount == 0 ? nanos : Math.max(1_000, amount / 1_000_000) + "ms";
@@ -235,7 +237,8 @@ final class Translation {
         String format = options.text("log-format");
         if (!format.equals("json") && !format.equals("console")) {
             throw OptionException.of(
-                    "invalid value \"%s\" for --log-format: expected json or console".formatted(format));
+                    "invalid value \"%s\" for --log-format: expected json or console"
+                            .formatted(format));
         }
         settings.set("telemetry.json_logs", format.equals("json"), "log-format");
         List<String> outputs = options.list("log-outputs");

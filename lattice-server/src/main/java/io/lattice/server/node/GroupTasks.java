@@ -53,9 +53,7 @@ final class GroupTasks {
         this.levels = new LevelRaiser(name, raft, config.admin().allowedLevel(), scheduler);
         this.leaseTicker =
                 new LeaseTicker(
-                        raft,
-                        scheduler,
-                        e -> ProcessHalt.halt("the lease expiry timer failed", e));
+                        raft, scheduler, e -> ProcessHalt.halt("the lease expiry timer failed", e));
         this.spaceKeeper =
                 new SpaceKeeper(raft, new SpaceReclaimer(raft), residents, headers::memberId);
         this.corruptionCheck =
@@ -95,9 +93,11 @@ final class GroupTasks {
                 node.logged("the check of adoptions", GroupAdoptions.POLL_PAUSE, adoptions::poll),
                 measuring,
                 node.vital("the automatic compaction", AutoCompactor.POLL_PAUSE, compactor::poll),
-                node.vital("the check of the history that is kept for backups", HoldKeeper.POLL_PAUSE, holds::poll),
-                node.logged(
-                        "recording clock jumps", SetbackRecorder.POLL_PAUSE, setbacks::poll));
+                node.vital(
+                        "the check of the history that is kept for backups",
+                        HoldKeeper.POLL_PAUSE,
+                        holds::poll),
+                node.logged("recording clock jumps", SetbackRecorder.POLL_PAUSE, setbacks::poll));
     }
 
     /// Returns the tenants that own the data in their keyspace. One owner's policies must not

@@ -315,7 +315,10 @@ final class HostedGroups {
         if (closed) {
             LOG.debug("group {} was being opened when the node stopped", name, failure);
         } else {
-            LOG.error("cannot open group {}. Fix the cause and restart this node, which does not try again until then.", name, failure);
+            LOG.error(
+                    "cannot open group {}. Fix the cause and restart this node, which does not try again until then.",
+                    name,
+                    failure);
         }
     }
 
@@ -363,7 +366,10 @@ final class HostedGroups {
             }
         } catch (RuntimeException e) {
             // The Ratis division may close concurrently. The next poll retries soon.
-            LOG.warn("cannot bring the members of group {} in line with its configured nodes; will retry", group.name(), e);
+            LOG.warn(
+                    "cannot bring the members of group {} in line with its configured nodes; will retry",
+                    group.name(),
+                    e);
         }
     }
 
@@ -474,7 +480,10 @@ final class HostedGroups {
         try {
             placements = Placement.of(node.config(), manifest);
         } catch (IOException e) {
-            LOG.warn("cannot apply the new manifest, so this node keeps its groups {}: {}", groups.keySet(), e.getMessage());
+            LOG.warn(
+                    "cannot apply the new manifest, so this node keeps its groups {}: {}",
+                    groups.keySet(),
+                    e.getMessage());
             return;
         }
         Set<String> others = new HashSet<>(groups.keySet());

@@ -76,7 +76,9 @@ public final class LostCluster implements AutoCloseable {
             String reason = String.join(", ", obstacles);
             if (!reason.equals(reported)) {
                 reported = reason;
-                waiting.accept("waiting until a peer is the leader (the cluster still runs) or all peers report that they have no data (it is lost): " + reason);
+                waiting.accept(
+                        "waiting until a peer is the leader (the cluster still runs) or all peers report that they have no data (it is lost): "
+                                + reason);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }

@@ -50,7 +50,10 @@ final class NodeIntroductions implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-introductions"),
                     () -> PAUSE,
                     this::poll,
-                    e -> LOG.warn("cannot ask the other nodes for their certificates; will retry", e));
+                    e ->
+                            LOG.warn(
+                                    "cannot ask the other nodes for their certificates; will retry",
+                                    e));
 
     // Accessed only by the thread.
     private final Map<Manifest.Replica, Introduction> heard = new HashMap<>();

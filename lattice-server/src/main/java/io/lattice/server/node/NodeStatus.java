@@ -102,7 +102,8 @@ final class NodeStatus implements NodeHealth {
     public void read(boolean linearizable, Consumer<@Nullable String> result) {
         List<HostedGroup> served = List.copyOf(linearizable ? needed() : groups.served());
         if (linearizable && served.isEmpty() && !groups.isSpare()) {
-            result.accept("this node serves no Raft group: it has not joined one yet, or has left its last one");
+            result.accept(
+                    "this node serves no Raft group: it has not joined one yet, or has left its last one");
         } else if (linearizable && isDamaged()) {
             // The node still counts as alive, because a restart does not repair it.
             result.accept(ErrorMapper.DAMAGED.getDescription());

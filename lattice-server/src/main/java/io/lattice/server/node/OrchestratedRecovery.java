@@ -63,7 +63,8 @@ public record OrchestratedRecovery(
         List<PeerAddress> others = RaftMapping.otherPeers(config.cluster());
         if (others.stream().noneMatch(peer -> peer.nodeId().equals(survivor))) {
             throw new IOException(
-                    "cannot recover from node %s: it is not listed in this node's cluster.peers".formatted(survivor));
+                    "cannot recover from node %s: it is not listed in this node's cluster.peers"
+                            .formatted(survivor));
         }
         report.accept(
                 "waiting until the cluster that is recovered from %s has a leader"

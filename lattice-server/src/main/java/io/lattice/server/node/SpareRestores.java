@@ -66,7 +66,9 @@ final class SpareRestores implements AutoCloseable {
     }
 
     private void giveUp(Throwable failure) {
-        LOG.warn("cannot delete the restored data of groups that this node does not host; will retry at the next start", failure);
+        LOG.warn(
+                "cannot delete the restored data of groups that this node does not host; will retry at the next start",
+                failure);
         polling.stop();
     }
 

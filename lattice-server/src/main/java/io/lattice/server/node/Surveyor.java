@@ -1,6 +1,5 @@
 package io.lattice.server.node;
 
-import io.lattice.raft.RefusalCause;
 import com.google.common.base.Throwables;
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.Maps;
@@ -22,6 +21,7 @@ import io.lattice.proto.recovery.SurveyRequest;
 import io.lattice.raft.ClusterLife;
 import io.lattice.raft.NodeChannels;
 import io.lattice.raft.RaftHost;
+import io.lattice.raft.RefusalCause;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.LatticeConfig;
@@ -116,7 +116,9 @@ public final class Surveyor implements AutoCloseable {
 
     /// Returns whether this node has never started, and the others have refused the name of its cluster.
     public boolean lacksClusterName() throws IOException {
-        return nodes.isEmpty() && RaftHost.nodeOf(config.paths().dataDir()).isEmpty() && nameRefused;
+        return nodes.isEmpty()
+                && RaftHost.nodeOf(config.paths().dataDir()).isEmpty()
+                && nameRefused;
     }
 
     /// Asks each node again, for its fingerprints of the other copies' last revisions.

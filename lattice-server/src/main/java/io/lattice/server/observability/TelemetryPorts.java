@@ -17,7 +17,8 @@ public record TelemetryPorts(
         plain = List.copyOf(plain);
         secured = List.copyOf(secured);
         if (tls == null && !secured.isEmpty()) {
-            throw new IllegalArgumentException("TLS addresses are given for the metrics port, but no certificates");
+            throw new IllegalArgumentException(
+                    "TLS addresses are given for the metrics port, but no certificates");
         }
     }
 

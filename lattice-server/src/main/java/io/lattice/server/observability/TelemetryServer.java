@@ -149,7 +149,12 @@ final class TelemetryServer implements AutoCloseable {
             body = make(page, exchange);
         } catch (RuntimeException e) {
             LOG.warn("cannot generate the page {}", exchange.getRequestURI(), e);
-            answer(exchange, 500, "text/plain; charset=utf-8", "this page could not be generated; the node's log has the cause\n", head);
+            answer(
+                    exchange,
+                    500,
+                    "text/plain; charset=utf-8",
+                    "this page could not be generated; the node's log has the cause\n",
+                    head);
             return;
         }
         answer(exchange, 200, page.contentType(), body, head);

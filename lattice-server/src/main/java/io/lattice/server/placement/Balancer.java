@@ -100,7 +100,10 @@ public final class Balancer {
                 LOG.info("balancing moves tenant {} to group {}", move.getTenant(), move.getTo());
                 return;
             } catch (StatusRuntimeException e) {
-                LOG.warn("automatic balancing cannot move tenant {}: {}", move.getTenant(), e.getMessage());
+                LOG.warn(
+                        "automatic balancing cannot move tenant {}: {}",
+                        move.getTenant(),
+                        e.getMessage());
                 candidates.remove(move.getTo());
             }
         }

@@ -148,7 +148,8 @@ public final class ClusterCatalog {
             editing.unlock();
         }
         throw Status.ABORTED
-                .withDescription("lattice: nothing was changed, because other commands kept changing the catalog of tenants, groups and nodes. Run this command again.")
+                .withDescription(
+                        "lattice: nothing was changed, because other commands kept changing the catalog of tenants, groups and nodes. Run this command again.")
                 .asRuntimeException();
     }
 
@@ -283,10 +284,14 @@ public final class ClusterCatalog {
         try {
             return groups.describe(group, keyspaces, CALL_TIMEOUT);
         } catch (StatusRuntimeException e) {
-            String cause = CharMatcher.is('.').trimTrailingFrom(String.valueOf(e.getStatus().getDescription()));
+            String cause =
+                    CharMatcher.is('.')
+                            .trimTrailingFrom(String.valueOf(e.getStatus().getDescription()));
             // With UNAVAILABLE, the client would go on trying for minutes.
             throw Status.FAILED_PRECONDITION
-                    .withDescription("%s. %s needs a working majority in group %s. Check its members with `lattice status`, and try again. If the majority is lost for good, see docs/lost-majority.md.".formatted(cause, operation, group))
+                    .withDescription(
+                            "%s. %s needs a working majority in group %s. Check its members with `lattice status`, and try again. If the majority is lost for good, see docs/lost-majority.md."
+                                    .formatted(cause, operation, group))
                     .withCause(e)
                     .asRuntimeException();
         }
@@ -378,7 +383,11 @@ public final class ClusterCatalog {
 
     static void requireGroup(DocumentDraft draft, String group) {
         if (!draft.groupNames().contains(group)) {
-            throw unknown("group", group, draft.groupNames(), "The groups are " + String.join(", ", draft.groupNames()));
+            throw unknown(
+                    "group",
+                    group,
+                    draft.groupNames(),
+                    "The groups are " + String.join(", ", draft.groupNames()));
         }
     }
 
@@ -388,10 +397,18 @@ public final class ClusterCatalog {
     }
 
     /// Returns the error for an unknown name, which ends with a similar name or else with a hint.
-    static StatusRuntimeException unknown(String kind, String name, Collection<String> names, String hint) {
+    static StatusRuntimeException unknown(
+            String kind, String name, Collection<String> names, String hint) {
         // The cost of the comparison grows with the length, which the client chooses.
-        String suggestion = name.length() > NAME_CHARS_MAX ? "" : NameDistance.suggestion(name, names);
-        return refusal(Status.NOT_FOUND, "there is no %s %s%s".formatted(kind, quote(name), suggestion.isEmpty() ? ". " + hint + "." : suggestion));
+        String suggestion =
+                name.length() > NAME_CHARS_MAX ? "" : NameDistance.suggestion(name, names);
+        return refusal(
+                Status.NOT_FOUND,
+                "there is no %s %s%s"
+                        .formatted(
+                                kind,
+                                quote(name),
+                                suggestion.isEmpty() ? ". " + hint + "." : suggestion));
     }
 
     /// Quotes a name that a client has sent, for an error message.

@@ -228,7 +228,10 @@ public final class GroupMoves implements AutoCloseable {
                 LOG.info("work on keyspace {} is tried again: {}", keyspace, e.getMessage());
                 Thread.sleep(RETRY_PAUSE);
             } catch (RuntimeException e) {
-                LOG.error("moving or cleaning up the tenant in keyspace {} failed, and will be retried", keyspace, e);
+                LOG.error(
+                        "moving or cleaning up the tenant in keyspace {} failed, and will be retried",
+                        keyspace,
+                        e);
                 Thread.sleep(RETRY_PAUSE);
             }
         } catch (InterruptedException e) {

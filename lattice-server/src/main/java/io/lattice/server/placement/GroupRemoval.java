@@ -38,7 +38,9 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                 names.contains(StandaloneManifest.GROUP)
                         ? StandaloneManifest.GROUP
                         : names.getFirst())) {
-            throw refusal("cannot remove group %s: the cluster's first group can never be removed".formatted(name));
+            throw refusal(
+                    "cannot remove group %s: the cluster's first group can never be removed"
+                            .formatted(name));
         }
         if (!names.contains(name) && catalog.former().wasRemoved(NameRecord.Kind.GROUP, name)) {
             return RemoveGroupResponse.getDefaultInstance();

@@ -74,7 +74,11 @@ final class MoveJob implements MoveGroups {
         if (move.getFailure().isEmpty()) {
             LOG.info("tenant {} has moved to group {}", tenant, target);
         } else {
-            LOG.warn("the move did not complete, so tenant {} stays in group {}: {}", tenant, source.name(), move.getFailure());
+            LOG.warn(
+                    "the move did not complete, so tenant {} stays in group {}: {}",
+                    tenant,
+                    source.name(),
+                    move.getFailure());
         }
     }
 

@@ -107,9 +107,7 @@ public final class MoveRequests {
     private GroupState describe(String name, String group) throws InterruptedException {
         GroupState state =
                 catalog.require(
-                        group,
-                        List.of(StandaloneManifest.keyspace(name)),
-                        "Moving a tenant");
+                        group, List.of(StandaloneManifest.keyspace(name)), "Moving a tenant");
         GroupHandlers.requireUpgraded(group, state.getFeatureLevel());
         return state;
     }

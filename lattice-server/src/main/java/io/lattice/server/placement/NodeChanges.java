@@ -195,8 +195,7 @@ public final class NodeChanges {
         CatalogStore.Version read = catalog.read();
         GroupDocument document = groupDocument(read.draft(), name);
         List<Manifest.Replica> wanted = voters(read, ids);
-        GroupState state =
-                catalog.require(name, List.of(), "Changing a group's nodes");
+        GroupState state = catalog.require(name, List.of(), "Changing a group's nodes");
         boolean caughtUp = state.getVotersList().containsAll(ids);
         GroupDocument next =
                 withVoters(document, wanted, caughtUp ? List.of() : state.getVotersList());
@@ -316,7 +315,11 @@ public final class NodeChanges {
     static Manifest.Replica node(SortedMap<String, Manifest.Replica> known, String id) {
         Manifest.Replica node = known.get(id);
         if (node == null) {
-            throw ClusterCatalog.unknown("available node", id, known.keySet(), "The available nodes are " + String.join(", ", known.keySet()));
+            throw ClusterCatalog.unknown(
+                    "available node",
+                    id,
+                    known.keySet(),
+                    "The available nodes are " + String.join(", ", known.keySet()));
         }
         return node;
     }

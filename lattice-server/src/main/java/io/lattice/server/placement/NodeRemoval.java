@@ -49,11 +49,7 @@ record NodeRemoval(ClusterCatalog catalog, GroupCalls groups, String id, String 
                 if (documents.groups().containsKey(group)) {
                     sizes.put(
                             group,
-                            catalog.require(
-                                            group,
-                                            List.of(),
-                                            "Removing a node")
-                                    .getStoredBytes());
+                            catalog.require(group, List.of(), "Removing a node").getStoredBytes());
                 }
             }
             Map<String, NodeState> states =

@@ -379,7 +379,8 @@ public final class TenantCreation {
         TenantDocument document = ClusterCatalog.tenant(read.draft(), name);
         TenantLifecycle.requireNotErasing(name, document);
         Whereabouts where =
-                catalog.locate(document, catalog.survey(read, name, document.getGroup(), OPERATION));
+                catalog.locate(
+                        document, catalog.survey(read, name, document.getGroup(), OPERATION));
         if (where.isInPlace() || !document.getMoveTo().isEmpty()) {
             return null;
         }

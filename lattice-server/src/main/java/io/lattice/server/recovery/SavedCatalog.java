@@ -39,7 +39,9 @@ public record SavedCatalog(Map<String, ByteString> keys, Map<String, ByteString>
         TimelineId timeline = newest.timeline();
         Timeline listed = Timeline.list(store, timeline);
         if (!listed.restorable().contains(newest.last())) {
-            throw new IOException("the catalog cannot be read from the backup: timeline %s lacks a full snapshot (base) or a segment of changes".formatted(timeline));
+            throw new IOException(
+                    "the catalog cannot be read from the backup: timeline %s lacks a full snapshot (base) or a segment of changes"
+                            .formatted(timeline));
         }
         List<KeyChange> current = new ArrayList<>();
         List<KeyChange> all = new ArrayList<>();

@@ -79,7 +79,8 @@ public record SavedData(TimelineId timeline, ObjectName last) {
         if (mark.getUnrelated() || !mark.getConflict().isEmpty()) {
             return true;
         }
-        // Below feature level 9, a mark has only what version 0.5.0 stores: the option in the failure's advice.
+        // Below feature level 9, a mark has only what version 0.5.0 stores: the option in the
+        // failure's advice.
         return mark.hasNeedsTakeOver()
                 ? mark.getNeedsTakeOver() && !mark.getSegmentFailure().isEmpty()
                 : mark.getSegmentFailure().contains("--take-over");

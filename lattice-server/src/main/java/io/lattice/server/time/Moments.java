@@ -142,7 +142,10 @@ public final class Moments {
         if (offsets.size() != 1) {
             throw new IllegalArgumentException(
                     "the time \"%s\" %s in %s because the clocks changed: expected a time with a UTC offset, such as +01:00"
-                            .formatted(text, offsets.isEmpty() ? "does not exist" : "occurs twice", zone));
+                            .formatted(
+                                    text,
+                                    offsets.isEmpty() ? "does not exist" : "occurs twice",
+                                    zone));
         }
         return local.toEpochSecond(offsets.getFirst());
     }

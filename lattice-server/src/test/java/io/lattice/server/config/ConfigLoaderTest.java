@@ -300,9 +300,7 @@ class ConfigLoaderTest extends ConfigFixture {
 
         assertThatThrownBy(() -> ConfigLoader.load(missing, Map.of(), Map.of()))
                 .isInstanceOf(ConfigException.class)
-                .hasMessage(
-                        missing
-                                + ": file: the configuration file does not exist");
+                .hasMessage(missing + ": file: the configuration file does not exist");
     }
 
     @Test
@@ -393,11 +391,14 @@ class ConfigLoaderTest extends ConfigFixture {
 
         assertThat(failure(() -> load(jwt)).getMessage())
                 .contains("auth.jwt_private_key_path: cannot load the JWT keys")
-                .contains("auth.jwt_sign_method \"RS256\": neither a private nor a public key is set");
+                .contains(
+                        "auth.jwt_sign_method \"RS256\": neither a private nor a public key is set");
         assertThat(failure(() -> load(jwt + "jwt_private_key_path = \"jwt.key\"\n")).getMessage())
-                .contains("auth.jwt_private_key_path: cannot load the JWT keys for auth.jwt_sign_method \"RS256\": the file contains no private key");
+                .contains(
+                        "auth.jwt_private_key_path: cannot load the JWT keys for auth.jwt_sign_method \"RS256\": the file contains no private key");
         assertThat(failure(() -> load(jwt + "jwt_sign_method = \"none\"\n")).getMessage())
-                .contains("auth.jwt_sign_method: invalid value \"none\": expected one of HS256, HS384");
+                .contains(
+                        "auth.jwt_sign_method: invalid value \"none\": expected one of HS256, HS384");
         assertThat(failure(() -> load(MINIMAL + "auth.bcrypt_cost = 3\n")).getMessage())
                 .contains("auth.bcrypt_cost: invalid value 3: expected an integer from 4 to 31");
         assertThat(

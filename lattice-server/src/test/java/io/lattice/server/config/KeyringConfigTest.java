@@ -35,7 +35,9 @@ class KeyringConfigTest extends ConfigFixture {
 
         assertThat(failure(() -> load(KEYRING)))
                 .hasMessageContaining(
-                        "encryption.keyring_path: \"" + file + "\" is not a valid keyring: line 2 is not")
+                        "encryption.keyring_path: \""
+                                + file
+                                + "\" is not a valid keyring: line 2 is not")
                 .hasMessageNotContaining("secret");
     }
 

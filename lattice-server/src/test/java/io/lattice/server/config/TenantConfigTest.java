@@ -97,7 +97,8 @@ class TenantConfigTest extends ConfigFixture {
                 .contains("tenants.tenant: invalid name \"no spaces\"")
                 .contains(
                         "tenants.tenant.a.identitys: unknown key. Did you mean \"tenants.tenant.a.identities\"?")
-                .contains("tenants.tenant.a.lease_ttl_max_ms: the lease TTLs must be in ascending order")
+                .contains(
+                        "tenants.tenant.a.lease_ttl_max_ms: the lease TTLs must be in ascending order")
                 .contains("tenants.tenant.b.server_names: \"shared.test\" already selects tenant a")
                 .contains("tenants.tenant.b.qps_limit: invalid value -1");
         assertThat(e.problems()).hasSize(5);

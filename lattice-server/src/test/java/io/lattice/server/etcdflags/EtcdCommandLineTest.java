@@ -173,7 +173,8 @@ class EtcdCommandLineTest {
         assertThat(start.config().cluster().peers())
                 .singleElement()
                 .satisfies(peer -> assertThat(peer.raftAddress().isWildcard()).isFalse());
-        assertThat(start.notices()).anyMatch(notice -> notice.contains("cannot connect to the wildcard address"));
+        assertThat(start.notices())
+                .anyMatch(notice -> notice.contains("cannot connect to the wildcard address"));
     }
 
     @Test
@@ -212,7 +213,8 @@ class EtcdCommandLineTest {
 
         assertThat(start.config().limits().requestBytes()).isEqualTo(32 << 20);
         assertThat(start.notices())
-                .containsExactly("--max-request-bytes: 67108864 is outside the supported range, so 33554432 is used");
+                .containsExactly(
+                        "--max-request-bytes: 67108864 is outside the supported range, so 33554432 is used");
     }
 
     @Test
@@ -278,7 +280,8 @@ class EtcdCommandLineTest {
         EtcdCommandLine.Start start = start("--auth-token=simple,key=a");
 
         assertThat(start.notices())
-                .anyMatch(notice -> notice.startsWith("--auth-token: the unknown option key=a is ignored"));
+                .anyMatch(notice ->
+                        notice.startsWith("--auth-token: the unknown option key=a is ignored"));
         assertThat(start.config().auth().certificateUsers()).isFalse();
     }
 
@@ -369,7 +372,8 @@ class EtcdCommandLineTest {
                         EtcdCommandLine.read(
                                 List.of("--name=m1"), Map.of("ETCD_NAME", "m1"), directory))
                 .isInstanceOf(OptionException.class)
-                .hasMessage("the environment variable ETCD_NAME and the option --name cannot be used together. Unset the variable, or remove the option.");
+                .hasMessage(
+                        "the environment variable ETCD_NAME and the option --name cannot be used together. Unset the variable, or remove the option.");
     }
 
     @Test
@@ -416,7 +420,9 @@ class EtcdCommandLineTest {
         assertThat(start.notices())
                 .satisfiesExactly(
                         ignored -> assertThat(ignored).contains("other options", "name"),
-                        unknown -> assertThat(unknown).contains("the unknown option \"colour\" is ignored"));
+                        unknown ->
+                                assertThat(unknown)
+                                        .contains("the unknown option \"colour\" is ignored"));
     }
 
     @ParameterizedTest

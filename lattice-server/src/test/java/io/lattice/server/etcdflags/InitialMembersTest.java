@@ -163,6 +163,7 @@ class InitialMembersTest {
 
         assertThatThrownBy(() ->
                         start("--data-dir=m.etcd", "--name=m1", "--initial-cluster-state=existing"))
-                .hasMessageContaining("\"existing\" cluster, because --initial-cluster lists no other nodes");
+                .hasMessageContaining(
+                        "\"existing\" cluster, because --initial-cluster lists no other nodes");
     }
 }

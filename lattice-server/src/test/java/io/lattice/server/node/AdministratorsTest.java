@@ -86,7 +86,8 @@ final class AdministratorsTest {
                 assertThatThrownBy(() ->
                                 MaintenanceGrpc.newBlockingStub(client)
                                         .moveLeader(MoveLeaderRequest.getDefaultInstance()))
-                        .hasMessageContaining("Use a client certificate that admin.identities lists");
+                        .hasMessageContaining(
+                                "Use a client certificate that admin.identities lists");
             }
             Channel unlisted = connect("unlisted");
             assertThatThrownBy(() -> range(unlisted))

@@ -60,7 +60,8 @@ class NewClusterTest {
         try {
             assertThatThrownBy(() -> NewCluster.beforeStart(config(1), true))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("--force-new-cluster while other members are running with the cluster's data: [n2]");
+                    .hasMessageContaining(
+                            "--force-new-cluster while other members are running with the cluster's data: [n2]");
         } finally {
             other.stop();
         }

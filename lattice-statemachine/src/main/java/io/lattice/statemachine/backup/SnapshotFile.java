@@ -42,7 +42,8 @@ public final class SnapshotFile implements AutoCloseable {
     /// @throws BoltException if the file is not an etcd snapshot or is truncated
     public static SnapshotFile open(Path path) throws IOException {
         if (!FileTrees.isFile(path)) {
-            throw new BoltException(path + " is not a snapshot: it does not exist, or is not a regular file");
+            throw new BoltException(
+                    path + " is not a snapshot: it does not exist, or is not a regular file");
         }
         BoltFile database = BoltFile.open(path);
         if (!database.has(EtcdSchema.KEY) || !database.has(EtcdSchema.META)) {

@@ -66,7 +66,9 @@ final class WalSegment implements AutoCloseable {
         }
         long recordBytes = length & ((1L << LENGTH_BITS) - 1);
         if (recordBytes > RECORD_BYTES_MAX) {
-            throw damaged("claims to have %d bytes, but the limit is %d".formatted(recordBytes, RECORD_BYTES_MAX));
+            throw damaged(
+                    "claims to have %d bytes, but the limit is %d"
+                            .formatted(recordBytes, RECORD_BYTES_MAX));
         }
         int frameBytes = (int) (recordBytes + ((length >>> LENGTH_BITS) & 7));
         byte[] frame = in.readNBytes(frameBytes);

@@ -191,7 +191,9 @@ public final class BoltFile implements AutoCloseable {
     /// @param kinds a bit mask of the page kinds that are allowed
     Page page(long id, int kinds, String of) throws IOException {
         if (id < 2 || id >= meta.pages) {
-            throw damaged("%s refers to page %d, but there are only %d pages".formatted(of, id, meta.pages));
+            throw damaged(
+                    "%s refers to page %d, but there are only %d pages"
+                            .formatted(of, id, meta.pages));
         }
         ByteBuffer page = filled(id, meta.pageBytes);
         int kind = page.getShort(PageFormat.KIND_AT) & 0xffff;

@@ -316,7 +316,10 @@ final class Checkpointer {
                 log.purge(expendable)
                         .whenComplete((_, e) -> {
                             if (e != null) {
-                                LOG.warn("could not purge the Raft log up to entry {}", expendable, e);
+                                LOG.warn(
+                                        "could not purge the Raft log up to entry {}",
+                                        expendable,
+                                        e);
                             }
                         });
     }

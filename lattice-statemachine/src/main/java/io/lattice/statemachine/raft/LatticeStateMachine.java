@@ -376,7 +376,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
         if (log.isEmpty() || log.last() >= applied) {
             return;
         }
-        LOG.warn("discarding the Raft log, which ends at entry {}, because the store is already at entry {}. No action is needed.", log.last(), applied);
+        LOG.warn(
+                "discarding the Raft log, which ends at entry {}, because the store is already at entry {}. No action is needed.",
+                log.last(),
+                applied);
         try (Stream<Path> files = Files.list(current)) {
             for (Path file : (Iterable<Path>) files::iterator) {
                 if (file.getFileName().toString().startsWith("log_")) {

@@ -78,7 +78,10 @@ final class RepairRecord {
                 Files.createLink(pending.resolve(file.getFileName()), file);
             }
         } catch (IOException e) {
-            LOG.warn("could not save a sample of the damaged file {} for diagnosis. The repair continues.", file, e);
+            LOG.warn(
+                    "could not save a sample of the damaged file {} for diagnosis. The repair continues.",
+                    file,
+                    e);
         }
     }
 
@@ -94,7 +97,9 @@ final class RepairRecord {
             FileTrees.delete(folder());
             FileTrees.moveOver(root.resolve(PENDING), folder());
         } catch (IOException e) {
-            LOG.warn("could not record the completed repair on disk, so this member will not remember it after a restart", e);
+            LOG.warn(
+                    "could not record the completed repair on disk, so this member will not remember it after a restart",
+                    e);
         }
     }
 

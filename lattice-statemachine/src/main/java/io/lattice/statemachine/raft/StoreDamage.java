@@ -67,7 +67,9 @@ final class StoreDamage {
         if (failure instanceof DamagedFileException damage) {
             note(damage);
         } else if (String.valueOf(failure.getMessage()).contains("Too many open files")) {
-            LOG.warn("cannot read the store, because the process has too many open files. Raise its limit on open files.", failure);
+            LOG.warn(
+                    "cannot read the store, because the process has too many open files. Raise its limit on open files.",
+                    failure);
         } else {
             listener.failed("the store can't be read", failure);
         }
@@ -105,7 +107,9 @@ final class StoreDamage {
             }
             FileTrees.replace(marker, "");
         } catch (IOException e) {
-            LOG.warn("could not mark the store as damaged on disk. After a restart, this member will not know of the damage until it detects it again.", e);
+            LOG.warn(
+                    "could not mark the store as damaged on disk. After a restart, this member will not know of the damage until it detects it again.",
+                    e);
         }
         return Instant.now();
     }

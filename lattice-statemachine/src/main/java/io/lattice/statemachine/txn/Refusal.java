@@ -69,7 +69,9 @@ public enum Refusal {
             "lattice: the tenant is moving to another group, or has left this one"),
 
     /// A step of creating, moving or erasing a tenant does not fit the tenant's residence.
-    STALE_STEP(Code.ABORTED, "lattice: the request is outdated, because the tenant was created, moved or erased in the meantime"),
+    STALE_STEP(
+            Code.ABORTED,
+            "lattice: the request is outdated, because the tenant was created, moved or erased in the meantime"),
 
     /// An import was to begin in a tenant that has data.
     NOT_EMPTY(

@@ -143,7 +143,9 @@ class BoltFileTest {
             assertThatThrownBy(() -> read(cut))
                     .isInstanceOf(BoltException.class)
                     .hasMessageContaining(
-                            bytes < 80 ? "is not an etcd snapshot" : "it is cut short: it has " + bytes);
+                            bytes < 80
+                                    ? "is not an etcd snapshot"
+                                    : "it is cut short: it has " + bytes);
         }
     }
 
@@ -205,7 +207,8 @@ class BoltFileTest {
 
         assertThatThrownBy(() -> read(path))
                 .isInstanceOf(BoltException.class)
-                .hasMessageContaining("has a key or value of 2000000000 bytes, which exceeds the limit of ");
+                .hasMessageContaining(
+                        "has a key or value of 2000000000 bytes, which exceeds the limit of ");
     }
 
     /// Damage that no check can see, as in a value, may give other records; all else is told as what it is.

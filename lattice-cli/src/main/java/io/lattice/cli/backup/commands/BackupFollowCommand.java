@@ -50,10 +50,13 @@ final class BackupFollowCommand implements Callable<Integer> {
     @Option(
             names = "--into",
             paramLabel = "TENANT",
-            description = "The tenant in the cluster that receives the data (default: the same name).")
+            description =
+                    "The tenant in the cluster that receives the data (default: the same name).")
     private @Nullable String into;
 
-    @Option(names = "--once", description = "Exit as soon as the standby has caught up with the backup.")
+    @Option(
+            names = "--once",
+            description = "Exit as soon as the standby has caught up with the backup.")
     private boolean once;
 
     @Option(

@@ -83,7 +83,9 @@ final class BackupListCommand implements Callable<Integer> {
             owners.contenders()
                     .forEach(life ->
                             contents.addNotes(
-                                    "cluster incarnation " + life + " has come back after another one replaced it, so a restore needs --life to choose between them"));
+                                    "cluster incarnation "
+                                            + life
+                                            + " has come back after another one replaced it, so a restore needs --life to choose between them"));
         }
         PrintWriter out = spec.commandLine().getOut();
         OutputFormat.of(spec)

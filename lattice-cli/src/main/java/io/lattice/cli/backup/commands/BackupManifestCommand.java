@@ -30,7 +30,8 @@ final class BackupManifestCommand implements Callable<Integer> {
     @Option(
             names = "--life",
             paramLabel = "ID",
-            description = "The incarnation of the cluster whose manifest to print, as lattice backup list shows it (default: the one that owns the backup location).")
+            description =
+                    "The incarnation of the cluster whose manifest to print, as lattice backup list shows it (default: the one that owns the backup location).")
     private @Nullable String life;
 
     @Mixin private BackupSource source = new BackupSource();

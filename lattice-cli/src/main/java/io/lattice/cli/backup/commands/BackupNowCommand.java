@@ -30,8 +30,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "now",
         sortOptions = false,
-        description =
-                "Back up all acknowledged writes now, and wait until they can be restored.")
+        description = "Back up all acknowledged writes now, and wait until they can be restored.")
 final class BackupNowCommand implements Callable<Integer> {
 
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
@@ -166,7 +165,8 @@ final class BackupNowCommand implements Callable<Integer> {
             return List.of(tenant);
         }
         if (status.getTarget().isEmpty()) {
-            throw new IOException("continuous backup is off, because backup.to is not set on this node. To turn it on, set backup.to on every node and restart the nodes.");
+            throw new IOException(
+                    "continuous backup is off, because backup.to is not set on this node. To turn it on, set backup.to on every node and restart the nodes.");
         }
         List<String> names = new ArrayList<>();
         for (TenantBackup found : status.getTenantsList()) {
@@ -187,7 +187,9 @@ final class BackupNowCommand implements Callable<Integer> {
                 && found.getState() == TenantBackup.State.EMPTY) {
             spec.commandLine()
                     .getOut()
-                    .printf("lattice: tenant %s has never stored anything, so there is nothing to back up%n", found.getTenant());
+                    .printf(
+                            "lattice: tenant %s has never stored anything, so there is nothing to back up%n",
+                            found.getTenant());
             return true;
         }
         if (mark.getServedRequests() >= requested.getRequests()

@@ -181,14 +181,16 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
     private void check() {
         if (Stream.of(dataDirectory, output, into).filter(Objects::nonNull).count() != 1) {
-            throw misused("pass exactly one of --data-dir, --output and --into to say where to restore to");
+            throw misused(
+                    "pass exactly one of --data-dir, --output and --into to say where to restore to");
         }
         bump = raising.amount();
         boolean withoutAccess =
                 output != null && skipped.equals(List.of(StandaloneManifest.CATALOG));
         if (dataDirectory == null
                 && (singleGroup || !groups.isEmpty() || (!skipped.isEmpty() && !withoutAccess))) {
-            throw misused("--group, --single-group and --skip-tenant can only be used with --data-dir");
+            throw misused(
+                    "--group, --single-group and --skip-tenant can only be used with --data-dir");
         }
         if (ifClusterLost && dataDirectory == null) {
             throw misused("--if-cluster-lost can only be used with --data-dir");
@@ -213,7 +215,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
         if (revision != null) {
             if (revision < 1) {
-                throw misused("invalid value \"" + revision + "\" for --revision: expected 1 or more");
+                throw misused(
+                        "invalid value \"" + revision + "\" for --revision: expected 1 or more");
             }
             return new RestoreTarget.Revision(revision);
         }

@@ -50,20 +50,31 @@ public final class BackupSource {
                     "A node's configuration file. Its [backup] and [encryption] sections supply the defaults for these options.")
     private @Nullable Path config;
 
-    @Option(names = "--s3-endpoint", paramLabel = "URL", description = "The URL of the S3 server, as in backup.s3_endpoint.")
+    @Option(
+            names = "--s3-endpoint",
+            paramLabel = "URL",
+            description = "The URL of the S3 server, as in backup.s3_endpoint.")
     private @Nullable String s3Endpoint;
 
-    @Option(names = "--s3-region", paramLabel = "REGION", description = "The bucket's region, as in backup.s3_region.")
+    @Option(
+            names = "--s3-region",
+            paramLabel = "REGION",
+            description = "The bucket's region, as in backup.s3_region.")
     private @Nullable String s3Region;
 
     @Option(
             names = "--s3-path-style",
             arity = "0..1",
             paramLabel = "true|false",
-            description = "Put the bucket's name in the URL's path instead of the host name, as in backup.s3_path_style.")
+            description =
+                    "Put the bucket's name in the URL's path instead of the host name, as in backup.s3_path_style.")
     private @Nullable Boolean s3PathStyle;
 
-    @Option(names = "--s3-ca", paramLabel = "FILE", description = "The CA certificates for verifying the S3 server, as in backup.s3_ca_path.")
+    @Option(
+            names = "--s3-ca",
+            paramLabel = "FILE",
+            description =
+                    "The CA certificates for verifying the S3 server, as in backup.s3_ca_path.")
     private @Nullable Path s3Ca;
 
     @Option(
@@ -72,7 +83,10 @@ public final class BackupSource {
             description = "An AWS credentials file, as in backup.s3_credentials_path.")
     private @Nullable Path s3Credentials;
 
-    @Option(names = "--s3-instance-credentials", description = "Allow credentials from the instance metadata service, as in backup.s3_instance_credentials.")
+    @Option(
+            names = "--s3-instance-credentials",
+            description =
+                    "Allow credentials from the instance metadata service, as in backup.s3_instance_credentials.")
     private boolean s3InstanceCredentials;
 
     @Option(

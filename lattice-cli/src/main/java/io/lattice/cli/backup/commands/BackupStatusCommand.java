@@ -128,14 +128,16 @@ final class BackupStatusCommand extends ClusterCommand {
                                 "its newest revisions cannot be restored until the leader has written a full snapshot (a base)";
                         case WAITING_FOR_UPGRADE ->
                                 "its backup starts only when all members run a version that supports backups. Finish the upgrade.";
-                        case UNRECOGNIZED -> "this lattice command is too old to understand the backup's state. Use the version that the cluster runs.";
+                        case UNRECOGNIZED ->
+                                "this lattice command is too old to understand the backup's state. Use the version that the cluster runs.";
                     };
             if (!problem.isEmpty() && !status.getTarget().isEmpty()) {
                 problems.add("tenant " + tenant.getTenant() + ": " + problem);
             }
         }
         if (status.getTarget().isEmpty()) {
-            problems.add("continuous backup is off, because backup.to is not set on this node. To turn it on, set backup.to on every node and restart the nodes.");
+            problems.add(
+                    "continuous backup is off, because backup.to is not set on this node. To turn it on, set backup.to on every node and restart the nodes.");
         }
         status.getElsewhereList()
                 .forEach(name ->

@@ -91,7 +91,9 @@ final class DirectoryRestore {
             placeWithOwner(found, catalog, planned != null);
         }
         if (byGroup.isEmpty()) {
-            throw new IOException("there is nothing to restore: " + String.join("; ", report.stream().map(Sentences::clause).toList()));
+            throw new IOException(
+                    "there is nothing to restore: "
+                            + String.join("; ", report.stream().map(Sentences::clause).toList()));
         }
         if (!choice.groups.isEmpty()) {
             if (Collections.disjoint(choice.groups, byGroup.keySet())) {
@@ -368,7 +370,8 @@ final class DirectoryRestore {
         }
         if (skipped) {
             catalog.keepOnlyAccess();
-            report.add("the catalog is skipped: only its administrators and its revoked certificates are restored");
+            report.add(
+                    "the catalog is skipped: only its administrators and its revoked certificates are restored");
         } else if (choice.singleGroup) {
             catalog.mergeGroups();
         }
@@ -393,7 +396,9 @@ final class DirectoryRestore {
         String doubt;
         if (saved != null && !saved.getId().equals(restore.tenantId())) {
             doubt =
-                    "the backup of tenant " + name + " was written by a different tenant than the one that has this name in the catalog";
+                    "the backup of tenant "
+                            + name
+                            + " was written by a different tenant than the one that has this name in the catalog";
         } else if (saved != null && (sameMoment || !saved.getId().isEmpty())) {
             doubt = null;
         } else if (saved == null && catalog != null && !catalog.savedTenants().isEmpty()) {
@@ -408,7 +413,8 @@ final class DirectoryRestore {
             doubt = archive.selection().formerOwner() ? null : found.saved.formerOwnership(restore);
         }
         if (doubt != null && !archive.selection().formerOwner()) {
-            String advice = ". To give that data to whichever tenant has the name now, add --former-owner.";
+            String advice =
+                    ". To give that data to whichever tenant has the name now, add --former-owner.";
             if (choice.tenant != null) {
                 throw new IOException(Sentences.clause(doubt) + advice);
             }

@@ -57,7 +57,9 @@ final class EncryptionStatusCommand implements Callable<Integer> {
         List<String> problems = new ArrayList<>(uses.unreadable());
         for (String id : uses.keyIds()) {
             if (keyring != null && !id.equals(KeyUses.PLAIN) && !keyring.ids().contains(id)) {
-                problems.add("objects of the backup are encrypted with key %s, which is not in the keyring. They cannot be restored without a keyring that has this key.".formatted(id));
+                problems.add(
+                        "objects of the backup are encrypted with key %s, which is not in the keyring. They cannot be restored without a keyring that has this key."
+                                .formatted(id));
             }
         }
         EncryptionKeys keys = describe(keyring, uses).addAllProblems(problems).build();

@@ -26,7 +26,8 @@ final class SelectionOptions {
 
     @Option(
             names = "--former-owner",
-            description = "Allow a tenant to receive the data of an erased or earlier tenant with the same name.")
+            description =
+                    "Allow a tenant to receive the data of an erased or earlier tenant with the same name.")
     private boolean formerOwner;
 
     Selection selection() {

@@ -72,7 +72,8 @@ final class UndoCommand implements Callable<Integer> {
     @Option(
             names = "--to-revision",
             paramLabel = "N",
-            description = "Reverse all changes after this revision. Keys created since then are deleted.")
+            description =
+                    "Reverse all changes after this revision. Keys created since then are deleted.")
     private @Nullable Long toRevision;
 
     @Option(
@@ -101,7 +102,8 @@ final class UndoCommand implements Callable<Integer> {
 
     @Option(
             names = "--former-owner",
-            description = "Allow a --timeline that belongs to an earlier tenant with the same name.")
+            description =
+                    "Allow a --timeline that belongs to an earlier tenant with the same name.")
     private boolean formerOwner;
 
     @Option(names = "--dry-run", description = "List every key of the plan, and change nothing.")

@@ -93,7 +93,9 @@ public record DataOrigin(
                     ? document.getIdentities().getCertificatesList()
                     : List.of();
         } catch (IOException e) {
-            progress.warn("cannot read from the backup's catalog which client certificates this tenant had: " + e.getMessage());
+            progress.warn(
+                    "cannot read from the backup's catalog which client certificates this tenant had: "
+                            + e.getMessage());
             return List.of();
         }
     }

@@ -128,7 +128,8 @@ public final class Importer {
             TenantDocument document = document();
             return !document.hasActive() || document.getActive()
                     ? "it serves clients now"
-                    : "it stays suspended until you run `lattice tenant resume %s`".formatted(tenant);
+                    : "it stays suspended until you run `lattice tenant resume %s`"
+                            .formatted(tenant);
         } catch (IOException e) {
             return "it serves clients unless it is suspended, which could not be checked: "
                     + Sentences.clause(e.getMessage());

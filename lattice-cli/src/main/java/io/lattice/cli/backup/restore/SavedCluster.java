@@ -138,7 +138,8 @@ public record SavedCluster(
                         new TreeMap<>(),
                         new TreeMap<>());
         TimelineRoster.lostTenants(archive.store(), names)
-                .forEach(name -> point.failures.put(name, "its folder is missing from the backup location"));
+                .forEach(name ->
+                        point.failures.put(name, "its folder is missing from the backup location"));
         RestoredCatalog catalog = point.readCatalog();
         if (catalog != null) {
             catalog.groups().forEach((name, group) -> point.groups.put(name, layout(group)));

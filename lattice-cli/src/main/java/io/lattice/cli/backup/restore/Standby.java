@@ -133,7 +133,8 @@ public final class Standby {
                 }
                 if (!reported.equals(e.getMessage())) {
                     reported = String.valueOf(e.getMessage());
-                    out.println("lattice: warning: " + Sentences.clause(reported) + "; trying again");
+                    out.println(
+                            "lattice: warning: " + Sentences.clause(reported) + "; trying again");
                 }
             }
             Thread.sleep(POLL_PAUSE);
@@ -216,7 +217,9 @@ public final class Standby {
         // A promoted standby may write its own backup to the same location.
         if (other != null && isStillArriving()) {
             throw stuck(
-                    "the backup now continues in the new timeline " + other + ", for example because the original cluster was restored",
+                    "the backup now continues in the new timeline "
+                            + other
+                            + ", for example because the original cluster was restored",
                     null);
         }
     }
@@ -238,7 +241,11 @@ public final class Standby {
         Point at = Point.parse(importer.residence().getPosition());
         Timeline listed = Timeline.listFrom(archive.store(), timeline, at.sequence());
         if (!(listed.newest() instanceof ObjectName.Segment newest)) {
-            throw stuck("the backup no longer has the changes that the standby needs next (the segments from number " + at.sequence() + " on)", null);
+            throw stuck(
+                    "the backup no longer has the changes that the standby needs next (the segments from number "
+                            + at.sequence()
+                            + " on)",
+                    null);
         }
         if (newest.equals(imported) && importer.residence().getWhole()) {
             return true;
@@ -321,7 +328,8 @@ public final class Standby {
     private StuckException stuck(String problem, @Nullable Exception cause) {
         return new StuckException(
                 "%s. The standby %s stays at revision %d, and can still be promoted. To replace its data with the newest point of the backup, run `lattice backup follow` once with --start-over."
-                        .formatted(Sentences.clause(problem), importer.tenant(), importer.revision()),
+                        .formatted(
+                                Sentences.clause(problem), importer.tenant(), importer.revision()),
                 cause);
     }
 

@@ -119,7 +119,9 @@ public record Verification(List<String> problems, List<Timeline.Span> spans, Lis
     private static List<String> missing(
             ObjectStore store, Timeline timeline, List<ObjectName> damaged) throws IOException {
         if (timeline.bases().isEmpty()) {
-            return List.of(timeline.id() + " has no base (full snapshot), so nothing in it can be restored");
+            return List.of(
+                    timeline.id()
+                            + " has no base (full snapshot), so nothing in it can be restored");
         }
         List<String> missing = new ArrayList<>();
         long firstBase = timeline.bases().getFirst().sequence();

@@ -60,7 +60,12 @@ public final class Deletions {
         if (!id.equals(live.getTimeline())
                 || (backup != null && first > Revision.EMPTY && !id.isEmpty())) {
             try (Archive archive =
-                    Undo.require(backup, "timeline " + id + " is not the tenant's current one, so it can only be read from the backup").open()) {
+                    Undo.require(
+                                    backup,
+                                    "timeline "
+                                            + id
+                                            + " is not the tenant's current one, so it can only be read from the backup")
+                            .open()) {
                 return withBackup(cluster, prefix, live, archive, id, progress);
             }
         }

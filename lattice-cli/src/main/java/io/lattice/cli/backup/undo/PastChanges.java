@@ -100,7 +100,9 @@ final class PastChanges implements Sequence<KeyValue> {
                 long quietMs = Math.min(QUIET_MS, 2 + (long) quiet * quiet);
                 WatchResponse response = open.read(quietMs, TimeUnit.MILLISECONDS);
                 if (response == null) {
-                    throw Status.UNAVAILABLE.withDescription("the watch that reads the history ended unexpectedly").asException();
+                    throw Status.UNAVAILABLE
+                            .withDescription("the watch that reads the history ended unexpectedly")
+                            .asException();
                 }
                 return response;
             } catch (TimeoutException _) {
@@ -108,7 +110,9 @@ final class PastChanges implements Sequence<KeyValue> {
                 open.write(PROGRESS);
             }
         }
-        throw Status.DEADLINE_EXCEEDED.withDescription("the watch that reads the history does not respond").asException();
+        throw Status.DEADLINE_EXCEEDED
+                .withDescription("the watch that reads the history does not respond")
+                .asException();
     }
 
     private void accept(WatchResponse response) throws StatusException {

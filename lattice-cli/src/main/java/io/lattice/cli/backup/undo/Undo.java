@@ -72,7 +72,12 @@ public final class Undo {
         String tenant = live.getTenant();
         if (timeline != null && !timeline.equals(live.getTimeline())) {
             // The cluster's revisions and times say nothing about another timeline.
-            Backup given = require(backup, "timeline " + timeline + " is not the tenant's current one, so it can only be read from the backup");
+            Backup given =
+                    require(
+                            backup,
+                            "timeline "
+                                    + timeline
+                                    + " is not the tenant's current one, so it can only be read from the backup");
             return fromBackup(goal, targetOf(goal), given, live, timeline);
         }
         if (goal instanceof Goal.BackToTime && live.hasSetback()) {

@@ -49,7 +49,8 @@ final class DuCommand extends InspectCommand {
             names = "--separator",
             paramLabel = "CHAR",
             defaultValue = "/",
-            description = "The character that separates the levels of a key (default: ${DEFAULT-VALUE}).")
+            description =
+                    "The character that separates the levels of a key (default: ${DEFAULT-VALUE}).")
     private String separator = "";
 
     @Option(

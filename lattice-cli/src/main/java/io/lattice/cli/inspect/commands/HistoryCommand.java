@@ -76,7 +76,8 @@ final class HistoryCommand extends InspectCommand {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "List backwards from this time, such as 2026-12-26T14:05:00Z or \"10m ago\".")
+            description =
+                    "List backwards from this time, such as 2026-12-26T14:05:00Z or \"10m ago\".")
     private @Nullable String at;
 
     @Option(
@@ -111,7 +112,8 @@ final class HistoryCommand extends InspectCommand {
         requireWithin("--revision", revision, 0, Long.MAX_VALUE);
         ByteString named = bytes(keyOrPrefix(), hex);
         if (named.isEmpty() && !listsPrefix()) {
-            throw misused("no key was given. Name a key, or pass --prefix to see the changes of all keys.");
+            throw misused(
+                    "no key was given. Name a key, or pass --prefix to see the changes of all keys.");
         }
         ChangeFilter filter = filter();
         Long second = at == null ? null : second(at);
@@ -152,7 +154,8 @@ final class HistoryCommand extends InspectCommand {
             throw misused("--only and --exclude can only be used with --prefix");
         }
         if (excluded.contains("")) {
-            throw misused("--exclude needs a prefix that is not empty, because an empty one would hide all keys");
+            throw misused(
+                    "--exclude needs a prefix that is not empty, because an empty one would hide all keys");
         }
         ChangeFilter.Builder filter = ChangeFilter.newBuilder();
         excluded.forEach(each -> filter.addExcludedPrefixes(bytes(each, hex)));

@@ -39,7 +39,8 @@ final class TopCommand extends InspectCommand {
     @Option(
             names = "--by",
             paramLabel = "WHAT",
-            description = "Group the rows by client, connection, user, prefix, tenant or method (default: client).")
+            description =
+                    "Group the rows by client, connection, user, prefix, tenant or method (default: client).")
     private LoadDimension by = LoadDimension.CLIENT;
 
     @Option(
@@ -52,7 +53,8 @@ final class TopCommand extends InspectCommand {
             names = "--limit",
             paramLabel = "N",
             defaultValue = "20",
-            description = "Show at most this many rows when measuring once (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Show at most this many rows when measuring once (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     TopCommand(Map<String, String> environment) {

@@ -83,7 +83,8 @@ final class WireMessage {
 
     static Value single(List<Value> values) throws IOException {
         if (values.size() != 1) {
-            throw new IOException("a protobuf field has %d values instead of one".formatted(values.size()));
+            throw new IOException(
+                    "a protobuf field has %d values instead of one".formatted(values.size()));
         }
         return values.getFirst();
     }

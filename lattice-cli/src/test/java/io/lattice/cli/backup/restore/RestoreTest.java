@@ -393,7 +393,8 @@ class RestoreTest {
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
         assertThat(Files.getPosixFilePermissions(directory.resolve("restored")))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-        assertThatThrownBy(() -> restoreInto(directory)).hasMessageContaining("is not empty: it contains \"restored");
+        assertThatThrownBy(() -> restoreInto(directory))
+                .hasMessageContaining("is not empty: it contains \"restored");
         assertThat(FileTrees.list(directory)).containsExactly(directory.resolve("restored"));
 
         Damage.ALTERED.apply(backup.file(last), backup.file(last));

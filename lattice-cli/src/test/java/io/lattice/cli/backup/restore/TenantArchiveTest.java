@@ -88,7 +88,8 @@ class TenantArchiveTest {
         assertThat(chosen(FIRST)).isEqualTo(first);
         assertThat(archive().plan("acme", null, new RestoreTarget.Revision(3)).timeline())
                 .isEqualTo(first);
-        assertThatThrownBy(() -> chosen("typo")).hasMessageContaining("invalid value \"typo\" for --life");
+        assertThatThrownBy(() -> chosen("typo"))
+                .hasMessageContaining("invalid value \"typo\" for --life");
     }
 
     @Test

@@ -107,7 +107,8 @@ public final class Bases {
         if (!Arrays.equals(head, 0, MEMBER.length, MEMBER, 0, MEMBER.length)
                 || fieldBytes < Integer.BYTES) {
             throw new BadObjectException(
-                    path, "is damaged or was replaced by another file: it does not begin like a base (full snapshot)");
+                    path,
+                    "is damaged or was replaced by another file: it does not begin like a base (full snapshot)");
         }
         byte[] rest = whole(path, in, fieldBytes + EMPTY.length);
         byte[] encoded = Arrays.copyOf(rest, fieldBytes - Integer.BYTES);

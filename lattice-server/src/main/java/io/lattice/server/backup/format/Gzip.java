@@ -85,7 +85,8 @@ final class Gzip {
                             .formatted(format, FORMAT));
         }
         if (!ownPath.equals(path)) {
-            throw new BadObjectException(path, "was renamed or overwritten: it has the content of " + ownPath);
+            throw new BadObjectException(
+                    path, "was renamed or overwritten: it has the content of " + ownPath);
         }
     }
 }

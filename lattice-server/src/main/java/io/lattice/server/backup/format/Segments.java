@@ -133,7 +133,9 @@ public final class Segments {
                     Link named = new Link(header.getPredecessor(), header.getPredecessorHash());
                     if (predecessor != null && !predecessor.equals(named)) {
                         throw new BadObjectException(
-                                path, "was written after a different version of the preceding object " + predecessor.name());
+                                path,
+                                "was written after a different version of the preceding object "
+                                        + predecessor.name());
                     }
                     HistoryRecord boundary = records(path, hashed, name, sink);
                     byte[] hash = sha256.digest();

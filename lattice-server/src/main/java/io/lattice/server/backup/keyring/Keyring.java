@@ -64,20 +64,28 @@ public final class Keyring {
             } else if (activeId == null) {
                 activeId = activeLine.group(1);
             } else {
-                throw new KeyringException(source, "line %d names a second active key. Keep only one \"active\" line.".formatted(number));
+                throw new KeyringException(
+                        source,
+                        "line %d names a second active key. Keep only one \"active\" line."
+                                .formatted(number));
             }
         }
         if (keys.isEmpty()) {
             throw new KeyringException(
-                    source, "it contains no key. Use a keyring that `lattice keyring add` has created.");
+                    source,
+                    "it contains no key. Use a keyring that `lattice keyring add` has created.");
         }
         if (activeId == null) {
             throw new KeyringException(
-                    source, "it names no active key, and may be truncated. A complete keyring ends with the line \"active ID\".");
+                    source,
+                    "it names no active key, and may be truncated. A complete keyring ends with the line \"active ID\".");
         }
         Key named = keys.get(activeId);
         if (named == null) {
-            throw new KeyringException(source, "the active key %s is not among its keys (%s)".formatted(activeId, listed(keys)));
+            throw new KeyringException(
+                    source,
+                    "the active key %s is not among its keys (%s)"
+                            .formatted(activeId, listed(keys)));
         }
         this.active = named;
     }
@@ -86,7 +94,9 @@ public final class Keyring {
     static Keyring parse(KeyringSource source, byte[] content) throws KeyringException {
         if (content.length > BYTES_MAX) {
             throw new KeyringException(
-                    source, "it has more than %d bytes, which is too large for a keyring".formatted(BYTES_MAX));
+                    source,
+                    "it has more than %d bytes, which is too large for a keyring"
+                            .formatted(BYTES_MAX));
         }
         String text;
         try {
@@ -125,12 +135,14 @@ public final class Keyring {
         if (!format.matches()) {
             throw new KeyringException(
                     source,
-                    "line %d is not \"%s\", which every keyring begins with".formatted(number, FIRST_LINE));
+                    "line %d is not \"%s\", which every keyring begins with"
+                            .formatted(number, FIRST_LINE));
         }
         if (!format.group(1).equals(FORMAT)) {
             throw new KeyringException(
                     source,
-                    "it has format %s, but this version of Lattice reads only format %s".formatted(format.group(1), FORMAT));
+                    "it has format %s, but this version of Lattice reads only format %s"
+                            .formatted(format.group(1), FORMAT));
         }
     }
 
@@ -140,12 +152,15 @@ public final class Keyring {
         if (!line.matches()) {
             throw new KeyringException(
                     source,
-                    "line %d is malformed: expected \"key ID SECRET\" or \"active ID\", with %d hexadecimal digits as ID and %d as SECRET".formatted(number, 2 * Key.ID_BYTES, 2 * Key.BYTES));
+                    "line %d is malformed: expected \"key ID SECRET\" or \"active ID\", with %d hexadecimal digits as ID and %d as SECRET"
+                            .formatted(number, 2 * Key.ID_BYTES, 2 * Key.BYTES));
         }
         Key key = Key.ofHex(line.group(2));
         if (!key.id().equals(line.group(1))) {
             throw new KeyringException(
-                    source, "the key on line %d is damaged: its secret does not match its ID. Restore the keyring from a copy.".formatted(number));
+                    source,
+                    "the key on line %d is damaged: its secret does not match its ID. Restore the keyring from a copy."
+                            .formatted(number));
         }
         return key;
     }
@@ -176,7 +191,9 @@ public final class Keyring {
         if (!keys.containsKey(id)) {
             // Any other text may be a secret that was pasted by mistake.
             throw new KeyringException(
-                    source, "there is no key %s. The keyring has these keys: %s.".formatted(id.matches(ID) ? id : "with that ID", listed(keys)));
+                    source,
+                    "there is no key %s. The keyring has these keys: %s."
+                            .formatted(id.matches(ID) ? id : "with that ID", listed(keys)));
         }
         return id;
     }
@@ -205,7 +222,8 @@ public final class Keyring {
         if (known.equals(activeId())) {
             throw new KeyringException(
                     source,
-                    "key %s is the active key, and cannot be removed. First make another key active with `lattice encryption use`.".formatted(known));
+                    "key %s is the active key, and cannot be removed. First make another key active with `lattice encryption use`."
+                            .formatted(known));
         }
         List<String> edited = new ArrayList<>(lines);
         edited.removeIf(line -> words(line).startsWith("key " + known));

@@ -114,7 +114,8 @@ final class S3Store implements ObjectStore {
                         .build();
         ListObjectsV2Response page = calls.run(s3 -> s3.listObjectsV2(request));
         if (page.isTruncated() == null && page.name() == null) {
-            throw calls.failure("the response is not an S3 listing, so the endpoint may not be an S3 server");
+            throw calls.failure(
+                    "the response is not an S3 listing, so the endpoint may not be an S3 server");
         }
         List<Entry> entries = new ArrayList<>();
         for (S3Object object : page.contents()) {
@@ -135,7 +136,8 @@ final class S3Store implements ObjectStore {
         }
         String next = page.nextContinuationToken();
         if (next == null || next.isEmpty() || next.equals(token)) {
-            throw calls.failure("the server sent an incomplete listing without a valid continuation token");
+            throw calls.failure(
+                    "the server sent an incomplete listing without a valid continuation token");
         }
         return new Page(entries, next);
     }

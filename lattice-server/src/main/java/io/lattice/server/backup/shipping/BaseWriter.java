@@ -82,7 +82,10 @@ final class BaseWriter implements AutoCloseable {
             long now = clock.nanoTime();
             retryNanos.put(name, now + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (now - began)));
             String text = Marks.describe(e);
-            LOG.warn("could not write a full snapshot (base) of tenant {} to the backup, and will try again: {}", name, text);
+            LOG.warn(
+                    "could not write a full snapshot (base) of tenant {} to the backup, and will try again: {}",
+                    name,
+                    text);
             LOG.debug("the cause", e);
             var _ =
                     Marks.change(

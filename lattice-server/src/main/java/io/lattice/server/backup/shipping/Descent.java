@@ -165,7 +165,10 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
         } catch (MissingKeyException e) {
             return e.keyId();
         } catch (IOException e) {
-            LOG.warn("cannot check whether backup timeline {} is encrypted: {}", timeline, e.getMessage());
+            LOG.warn(
+                    "cannot check whether backup timeline {} is encrypted: {}",
+                    timeline,
+                    e.getMessage());
         }
         return "";
     }

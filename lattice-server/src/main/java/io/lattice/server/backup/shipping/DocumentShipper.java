@@ -83,7 +83,8 @@ final class DocumentShipper {
             return;
         }
         if (store.hasVanished(Owners.FOLDER)) {
-            throw new IOException("the backup's folder is missing. Check that backup.to is mounted on this node.");
+            throw new IOException(
+                    "the backup's folder is missing. Check that backup.to is mounted on this node.");
         }
         shipping.ownership().require(BackupMark.getDefaultInstance(), now);
         SavedDocument.write(

@@ -179,7 +179,8 @@ final class LastSegments {
         TenantFolder folder = TenantFolder.list(store, own.tenant());
         for (TimelineId other : folder.timelines()) {
             if (other.ordinal() > own.ordinal() && folder.lives(other).contains(owner)) {
-                throw new IOException("the backup has moved on to the newer timeline " + other.id());
+                throw new IOException(
+                        "the backup has moved on to the newer timeline " + other.id());
             }
         }
     }

@@ -22,7 +22,9 @@ final class NotOwnerException extends IOException {
 
     /// Returns the exception for a cluster that may yet become the owner within seconds.
     static NotOwnerException undecided() {
-        return new NotOwnerException("this cluster does not own the backup location yet. It may become the owner within seconds.", true);
+        return new NotOwnerException(
+                "this cluster does not own the backup location yet. It may become the owner within seconds.",
+                true);
     }
 
     /// Returns the exception for a cluster that has been turned away.

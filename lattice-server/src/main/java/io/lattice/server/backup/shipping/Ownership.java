@@ -314,7 +314,8 @@ final class Ownership {
         if (owners.owner().isEmpty()) {
             var _ = requireKey(mark);
             throw NotOwnerException.refused(
-                    "", "which may still be running (its Lattice version is too old to report that)");
+                    "",
+                    "which may still be running (its Lattice version is too old to report that)");
         }
         if (descent().isCopy()) {
             throw NotOwnerException.refused(
@@ -334,7 +335,8 @@ final class Ownership {
             Owners.deny(store, unanswered);
         }
         throw NotOwnerException.refused(
-                owners.owner(), "which was still running after this cluster was created from its data");
+                owners.owner(),
+                "which was still running after this cluster was created from its data");
     }
 
     /// Gets the location back from a life that has mistaken this one for dead, once that life is gone.
@@ -345,7 +347,8 @@ final class Ownership {
         }
         if (claim == null && descent().isPruned()) {
             throw NotOwnerException.refused(
-                    owners.owner(), "and everything that this cluster had saved there has been pruned");
+                    owners.owner(),
+                    "and everything that this cluster had saved there has been pruned");
         }
         List<SavedData> forgotten = claim == null ? descent().forgotten() : List.of();
         if (!forgotten.isEmpty()) {
@@ -457,7 +460,9 @@ final class Ownership {
                 owners.delete(store, old);
             }
         } catch (IOException e) {
-            LOG.warn("could not delete an outdated ownership claim from the backup location: {}", e.getMessage());
+            LOG.warn(
+                    "could not delete an outdated ownership claim from the backup location: {}",
+                    e.getMessage());
         }
     }
 }

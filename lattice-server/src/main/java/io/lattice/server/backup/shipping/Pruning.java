@@ -48,7 +48,10 @@ record Pruning(ObjectStore store, Duration retention, NodeClock clock) {
             }
             return "";
         } catch (IOException e) {
-            LOG.warn("could not delete the expired objects of backup timeline {}: {}", id, e.getMessage());
+            LOG.warn(
+                    "could not delete the expired objects of backup timeline {}: {}",
+                    id,
+                    e.getMessage());
             return "expired objects cannot be deleted: " + Marks.describe(e);
         }
     }

@@ -63,7 +63,10 @@ public final class TenantFolders implements SavedTenants {
                         .write(store);
             } else {
                 // If the share is not mounted on this node, the mark would go to its own disk.
-                throw new IOException("this node cannot find timeline " + id + " in its backup.to, which may not be mounted");
+                throw new IOException(
+                        "this node cannot find timeline "
+                                + id
+                                + " in its backup.to, which may not be mounted");
             }
         } catch (CancellationException e) {
             throw new IOException(e.getMessage(), e);

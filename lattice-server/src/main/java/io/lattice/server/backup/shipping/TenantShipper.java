@@ -519,13 +519,15 @@ final class TenantShipper {
         }
         LOG.debug("a segment of tenant {} was not written", tenant.tenant().name(), failure);
         var _ =
-                Marks.change(tenant, mark -> {
-                    if (tenant.group().has(FeatureLevel.SAVED_ADOPTIONS)) {
-                        mark.setNeedsTakeOver(failure instanceof NotOwnerException);
-                    }
-                    return mark.setSegmentFailure(text)
-                            .setUnrelated(failure instanceof UnrelatedException)
-                            .setFailedRequests(requests);
-                });
+                Marks.change(
+                        tenant,
+                        mark -> {
+                            if (tenant.group().has(FeatureLevel.SAVED_ADOPTIONS)) {
+                                mark.setNeedsTakeOver(failure instanceof NotOwnerException);
+                            }
+                            return mark.setSegmentFailure(text)
+                                    .setUnrelated(failure instanceof UnrelatedException)
+                                    .setFailedRequests(requests);
+                        });
     }
 }

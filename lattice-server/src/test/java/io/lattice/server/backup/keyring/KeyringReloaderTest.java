@@ -48,7 +48,10 @@ class KeyringReloaderTest {
             reloader.poll();
 
             assertThat(reloader.current().activeId()).isEqualTo(Samples.ACTIVE_ID);
-            assertThat(errors()).singleElement().asString().contains(file + ": line ", " is malformed");
+            assertThat(errors())
+                    .singleElement()
+                    .asString()
+                    .contains(file + ": line ", " is malformed");
 
             Files.writeString(file, Samples.keyring());
             KeyringFile.edit(file, old -> old.withActive(Samples.OLD_ID));

@@ -162,7 +162,8 @@ class S3StoreTest {
         ObjectStore store = serve((_, client) -> respond(client, "200 OK", page));
 
         assertThatThrownBy(() -> store.list("", "", _ -> {}))
-                .hasMessageEndingWith("the server sent an incomplete listing without a valid continuation token");
+                .hasMessageEndingWith(
+                        "the server sent an incomplete listing without a valid continuation token");
     }
 
     @Test
@@ -170,7 +171,8 @@ class S3StoreTest {
         ObjectStore store = serve((_, client) -> respond(client, "200 OK", "<html>login</html>"));
 
         assertThatThrownBy(() -> store.list("", "", _ -> {}))
-                .hasMessageEndingWith("the response is not an S3 listing, so the endpoint may not be an S3 server");
+                .hasMessageEndingWith(
+                        "the response is not an S3 listing, so the endpoint may not be an S3 server");
     }
 
     @Test
@@ -268,7 +270,8 @@ class S3StoreTest {
         URI secure = URI.create("https://" + server.endpoint().getAuthority());
 
         assertThatThrownBy(() -> open(null, Map.of()))
-                .hasMessageStartingWith("cannot use s3://bucket/prod: no S3 credentials are configured");
+                .hasMessageStartingWith(
+                        "cannot use s3://bucket/prod: no S3 credentials are configured");
         assertThatThrownBy(
                         () -> BUCKET.open(new S3Options(secure, null, null, ca, null, false), KEYS))
                 .hasMessageEndingWith(ca + " holds no certificates in PEM format");
