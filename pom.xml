@@ -34,31 +34,29 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <ratis.version>3.3.0</ratis.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The code generator is older than gRPC's runtime, which accepts its output. -->
-    <grpc.generator.version>1.83.1</grpc.generator.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <!-- The version that gRPC brings, in the build that Ratis needs. -->
-    <guava.version>33.6.0-jre</guava.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- The build that Ratis needs. gRPC brings the one for Android. -->
+    <guava.version>33.8.0-jre</guava.version>
     <!-- What grpc-core brings for protobuf-java-util as well. -->
-    <gson.version>2.14.0</gson.version>
-    <common.protos.version>2.81.0</common.protos.version>
+    <gson.version>2.15.0</gson.version>
+    <common.protos.version>2.85.0</common.protos.version>
     <!-- Newer than what grpc-netty asks for. netty's BOM also sets the version of its BoringSSL. -->
     <netty.version>4.2.22.Final</netty.version>
     <tomlj.version>2.2.0</tomlj.version>
-    <snakeyaml.version>2.6</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <metrics.version>4.2.40</metrics.version>
-    <bucket4j.version>8.19.0</bucket4j.version>
+    <bucket4j.version>8.21.0</bucket4j.version>
     <simpleclient.version>0.16.0</simpleclient.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.7</awssdk.version>
     <tink.version>1.24.0</tink.version>
     <diffutils.version>4.18</diffutils.version>
-    <jline.version>4.6.0</jline.version>
+    <jline.version>4.7.0</jline.version>
     <htm.version>3.1.1</htm.version>
     <!-- Versions 10.26.5 to 10.28.1 have CVE-2026-22028, except the patches 10.26.10 and 10.27.3. -->
     <preact.version>10.26.4</preact.version>
@@ -66,14 +64,14 @@
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <junit.version>5.14.1</junit.version>
+    <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <selenium.version>4.53.0</selenium.version>
-    <surefire.version>3.6.1</surefire.version>
+    <selenium.version>4.55.0</selenium.version>
+    <surefire.version>3.7.0</surefire.version>
     <!-- How many test processes run at a time: one more than processors on a small machine, since tests wait a lot. -->
     <forkCount>3</forkCount>
     <!-- The same on every machine, and the longest classes aren't the last ones. -->

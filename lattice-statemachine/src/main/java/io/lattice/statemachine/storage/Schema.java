@@ -23,6 +23,8 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 /// block cache and Bloom filter) that must live as long as the database.
 final class Schema implements AutoCloseable {
     private static final int BLOOM_BITS_PER_KEY = 10;
+    private static final int TABLE_FORMAT = 7;
+
     private static final int BLOCK_BYTES = 8 << 10;
 
     /// Values are looked up one by one in `events`, and each lookup decompresses a whole block.
@@ -208,6 +210,8 @@ final class Schema implements AutoCloseable {
         boolean sought = kind == Family.CURRENT;
         BlockBasedTableConfig table =
                 new BlockBasedTableConfig()
+                        // Earlier releases read the tables after a rollback, and in checkpoints.
+                        .setFormatVersion(TABLE_FORMAT)
                         .setBlockCache(events ? eventCache : keyCache)
                         .setBlockSize(events ? EVENT_BLOCK_BYTES : BLOCK_BYTES)
                         .setFilterPolicy(bloom)
