@@ -43,7 +43,8 @@ class MessageWordingTest {
                     "revision of auth store is old",
                     "too many requests",
                     "unhealthy cluster",
-                    // These are gRPC's.
+                    // These are gRPC's and Ratis'.
+                    "APPEND_ENTRIES onError",
                     "CANCELLED: client cancelled",
                     "Failed to resolve name",
                     "HTTP status code 404",

@@ -100,7 +100,7 @@ class PeerGuardTest {
                 catchThrowableOfType(StatusRuntimeException.class, () -> askForVote("n1~00000000"));
 
         assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
-        assertThat(refused).hasMessageContaining("former identity");
+        assertThat(refused).hasMessageContaining("before its data was replaced");
     }
 
     @Test

@@ -29,7 +29,8 @@ class CallFailuresTest {
                                 "io exception",
                                 new SSLHandshakeException("PKIX", new CertPathBuilderException())))
                 .endsWith("not signed by the trusted CA");
-        assertThat(describe("Network closed for unknown reason", null)).endsWith("https://");
+        assertThat(describe("Network closed for unknown reason", null))
+                .contains("use an https:// URL");
     }
 
     @Test

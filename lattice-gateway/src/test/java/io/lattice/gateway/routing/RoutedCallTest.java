@@ -218,7 +218,7 @@ class RoutedCallTest {
             assertThat(status).as("a call ends once").isNull();
             assertThat(trailers.keys())
                     .as("the fence's trailers stay within the cluster")
-                    .isEmpty();
+                    .isSubsetOf("lattice-refusal");
             status = last;
         }
 

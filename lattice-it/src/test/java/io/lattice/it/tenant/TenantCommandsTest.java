@@ -196,7 +196,7 @@ class TenantCommandsTest {
         assertRefused(
                 () -> grown.createTenant("old", "g2"),
                 Status.Code.ALREADY_EXISTS,
-                "tenant old already exists");
+                "tenant \"old\" already exists");
         assertRefused(
                 () -> grown.createTenant("a/b", ""),
                 Status.Code.INVALID_ARGUMENT,

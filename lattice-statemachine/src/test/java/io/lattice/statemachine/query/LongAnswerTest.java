@@ -110,7 +110,7 @@ final class LongAnswerTest {
                         driver.read(
                                 q -> q.longRange(StoreDriver.KEYSPACE, request, 10, () -> false)))
                 .isInstanceOf(ResponseTooLargeException.class)
-                .hasMessageContaining("narrow it");
+                .hasMessageContaining("Request a smaller range");
     }
 
     @Test

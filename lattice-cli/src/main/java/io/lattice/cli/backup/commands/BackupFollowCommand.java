@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Keep a standby: continuously copy a backup into an unused tenant of a running cluster.",
-            "The tenant serves no clients until you run lattice tenant promote. You can stop this command and run it again at any time."
+            "The tenant serves no clients until you run `lattice tenant promote`. You can stop this command and run it again at any time."
         })
 final class BackupFollowCommand implements Callable<Integer> {
 

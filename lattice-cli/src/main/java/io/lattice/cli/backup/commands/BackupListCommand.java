@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "List the tenants and timelines of a backup, and the ranges of revisions that can be restored.",
-            "A timeline is one continuous history of a tenant; the newest is listed last. Only the objects' names are read. To check their contents, run lattice backup verify."
+            "A timeline is one continuous history of a tenant; the newest is listed last. Only the objects' names are read. To check their contents, run `lattice backup verify`."
         })
 final class BackupListCommand implements Callable<Integer> {
 

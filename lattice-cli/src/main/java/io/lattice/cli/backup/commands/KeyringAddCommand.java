@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
         name = "add",
         description = {
             "Create a keyring with one random key, or add a key to a keyring.",
-            "The first key is active immediately. To activate a later key, run lattice encryption use."
+            "The first key is active immediately. To activate a later key, run `lattice encryption use`."
         })
 final class KeyringAddCommand implements Callable<Integer> {
 

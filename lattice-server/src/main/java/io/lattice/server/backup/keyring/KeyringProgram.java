@@ -75,7 +75,7 @@ final class KeyringProgram {
         } catch (TimeoutException e) {
             problem = source + " did not end within " + Durations.format(limit);
         } catch (KeyringException e) {
-            problem = e.getMessage();
+            problem = String.valueOf(e.getMessage());
         } catch (ExecutionException e) {
             problem = source + " cannot be read: " + e.getCause();
         }
