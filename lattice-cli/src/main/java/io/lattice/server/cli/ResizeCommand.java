@@ -124,7 +124,8 @@ final class ResizeCommand implements Callable<Integer> {
             Integer size = Ints.tryParse(text.equals("$(REPLICAS)") ? "0" : text);
             if (size == null) {
                 throw new TypeConversionException(
-                        "expected a number of members, but got \"%s\"".formatted(text));
+                        "expected the number of members that the cluster has now, but got \"%s\""
+                                .formatted(text));
             }
             return size;
         }
@@ -181,7 +182,8 @@ final class ResizeCommand implements Callable<Integer> {
         }
         if (formerSize != null && formerSize < 0) {
             throw misused(
-                    "invalid value %d for --shrink-from: expected 0 or more".formatted(formerSize));
+                    "invalid value %d for --shrink-from: expected the number of members that the cluster has now, such as 5 to shrink from 5 to 3"
+                            .formatted(formerSize));
         }
         if (password != null && user() == null) {
             throw misused("--password needs --user");

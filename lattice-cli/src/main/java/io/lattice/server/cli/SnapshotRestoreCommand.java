@@ -87,7 +87,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(),
                     bump < 0
-                            ? "invalid value %d for --bump-revision: expected 0 or more"
+                            ? "invalid value %d for --bump-revision: expected the amount by which to raise the revision, 0 or more"
                                     .formatted(bump)
                             : markCompacted
                                     ? "--mark-compacted needs --bump-revision with a number above 0"

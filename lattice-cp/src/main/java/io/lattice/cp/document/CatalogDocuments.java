@@ -85,7 +85,8 @@ public final class CatalogDocuments {
                     valid.draft().since(draft());
             case ManifestDocuments.Outcome.Refused(List<Problem> problems) ->
                     throw new IOException(
-                            "the restored catalog would be invalid: " + problems.getFirst());
+                            "the catalog of tenants that is restored from the backup would be invalid: "
+                                    + problems.getFirst());
         };
     }
 }

@@ -267,7 +267,7 @@ public record Manifest(
             voters = List.copyOf(voters);
             listeners = List.copyOf(listeners);
             if (voters.isEmpty()) {
-                throw new IllegalArgumentException("a group needs at least one voter");
+                throw new IllegalArgumentException("the member list of a Raft group has no voter, but needs at least one");
             }
         }
 

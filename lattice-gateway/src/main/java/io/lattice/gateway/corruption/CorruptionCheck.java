@@ -219,7 +219,7 @@ public final class CorruptionCheck implements AutoCloseable {
     private void giveUpLeadershipIfDamaged(Exception failure) {
         if (failure.getCause() instanceof DamagedStoreException && group.view().isReadyLeader()) {
             LOG.error(
-                    "group {}: this node's data is damaged, so it is handing leadership to another member",
+                    "group {}: this node's data is damaged, so it is handing leadership to another member. Check this node's disk. The node normally repairs its data from the other members by itself. Replace its data only if `lattice status` says that it does not: see LatticeStoreDamaged in docs/troubleshooting.md.",
                     groupName);
             group.giveUpLeadership();
         }

@@ -174,7 +174,10 @@ public record TlsMaterial(
             List<String> usages = chain.getFirst().getExtendedKeyUsage();
             return usages == null || usages.contains(usage);
         } catch (CertificateParsingException e) {
-            throw new IOException("cannot read the certificate's extended key usages", e);
+            throw new IOException(
+                    "the peer certificate with the subject \"%s\" has a malformed extended key usage extension. Reissue that certificate."
+                            .formatted(chain.getFirst().getSubjectX500Principal()),
+                    e);
         }
     }
 

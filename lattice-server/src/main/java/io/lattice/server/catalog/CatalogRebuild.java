@@ -76,7 +76,9 @@ record CatalogRebuild(CatalogKeyspace keyspace, CatalogManifest manifest, GroupC
         return switch (draft.check()) {
             case ManifestDocuments.Outcome.Good(ManifestDocuments valid) -> valid;
             case ManifestDocuments.Outcome.Refused(List<Problem> problems) ->
-                    throw refusal("the rebuilt catalog would be invalid: " + problems.getFirst());
+                    throw refusal(
+                            "nothing was changed, because the rebuilt catalog would be invalid. Choose another copy of the catalog, with --from-node or --keep. The problem: "
+                                    + problems.getFirst());
         };
     }
 

@@ -69,7 +69,7 @@ public final class OwnCatalog implements FollowedCatalog {
                     this::poll,
                     e ->
                             LOG.error(
-                                    "cannot update this node's copy of the catalog of tenants; will retry",
+                                    "cannot update this node's copy of the catalog of tenants from group g1. The node keeps using its present copy and retries, so a single failure needs no action. If it repeats, check the members of g1 with `lattice status`, and this node's disk. If both are healthy, report a bug with this log.",
                                     e));
     private long polledNanos = System.nanoTime();
     private volatile long confirmedNanos = System.nanoTime() - FRESH.toNanos();
@@ -336,7 +336,7 @@ public final class OwnCatalog implements FollowedCatalog {
             return new Read(manifest.held());
         } catch (IOException e) {
             LOG.error(
-                    "cannot accept the new catalog of tenants, so this node keeps using the previous one",
+                    "cannot accept the new catalog of tenants, so this node keeps using the previous one. Fix the cause below. The node then reads the catalog again by itself.",
                     e);
             throw unreadable(e);
         } finally {

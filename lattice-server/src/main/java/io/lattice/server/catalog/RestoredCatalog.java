@@ -160,7 +160,15 @@ public final class RestoredCatalog {
     ///
     /// @return a text that identifies the edits, or an empty string if there are none
     public String write(RocksStore database, Keyspace restored) throws IOException {
-        ManifestDifference change = documents.changeTo(draft);
+        ManifestDifference change;
+        try {
+            change = documents.changeTo(draft);
+        } catch (IOException e) {
+            throw new IOException(
+                    "the restore failed. Restore another point with --at, or add --single-group if the problem concerns a group, which puts all tenants into one. If neither helps, report a bug. The problem: "
+                            + e.getMessage(),
+                    e);
+        }
         if (change.isEmpty()) {
             return "";
         }

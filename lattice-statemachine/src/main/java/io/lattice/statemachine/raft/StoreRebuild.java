@@ -76,7 +76,8 @@ record StoreRebuild(
             }
         }
         if (!hasState) {
-            throw new IOException("no write is known to be committed yet");
+            throw new IOException(
+                    "this member knows of no committed write yet, so it has nothing to rebuild the store from until the leader reports one");
         }
         awaitDelivery(Math.max(last, first - 1));
     }
@@ -87,7 +88,9 @@ record StoreRebuild(
         long deadline = System.nanoTime() + DELIVERY_PATIENCE.toNanos();
         while (delivered.getAsLong() < index) {
             if (closed.getAsBoolean() || System.nanoTime() - deadline > 0) {
-                throw new IOException("the apply thread has not reached entry " + index);
+                throw new IOException(
+                        "the repair stopped waiting for this member to process its Raft log up to entry %d, because the node is slow or is stopping"
+                                .formatted(index));
             }
             LockSupport.parkNanos(DELIVERY_POLL.toNanos());
         }
@@ -95,12 +98,14 @@ record StoreRebuild(
 
     private List<LogEntryProto> read(RaftLog log, long first, long last) throws IOException {
         if (closed.getAsBoolean()) {
-            throw new IOException("the member is closing");
+            throw new IOException("the node is stopping, or is closing this group");
         }
         int count = (int) Math.min(READ_ENTRIES_MAX, last - first + 1);
         List<LogEntryProto> entries = LogReader.read(log, first, count, READ_BYTES);
         if (entries.isEmpty()) {
-            throw new IOException("entry " + first + " has been purged from the log");
+            throw new IOException(
+                    "the repair needs entry %d, which has been purged from the Raft log; a later attempt can succeed with a newer checkpoint from the leader"
+                            .formatted(first));
         }
         return entries;
     }

@@ -337,7 +337,9 @@ public final class StoreRepair {
         progress = WAITING;
         String reason = String.valueOf(cause.getMessage());
         if (failure == null) {
-            LOG.warn("the repair of the store has failed, and will be tried again: {}", reason);
+            LOG.warn(
+                    "the automatic repair of a damaged store on this node has failed, and will be tried again within 20 s. `lattice status` names the store and shows the progress. Act only if the repair keeps failing: remove the cause, or replace this node's data (docs/replace-a-disk.md). The cause: {}",
+                    reason);
         }
         failure = reason;
     }
@@ -354,7 +356,8 @@ public final class StoreRepair {
             if (working.tryLock(1, TimeUnit.MINUTES)) {
                 working.unlock();
             } else {
-                LOG.warn("a snapshot is still being received while the node stops");
+                LOG.warn(
+                        "the node is stopping while it still receives a snapshot or repairs its store. No action is needed: it catches up after its next start.");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

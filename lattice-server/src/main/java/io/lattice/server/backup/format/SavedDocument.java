@@ -71,7 +71,9 @@ public record SavedDocument(
         byte[] file = Gzip.read(path(), store.open(path()), in -> in.readNBytes(BYTES_MAX + 1));
         if (file.length > BYTES_MAX) {
             throw new BadObjectException(
-                    path(), "is damaged: it has more than " + BYTES_MAX + " bytes");
+                    path(),
+                    "is damaged: it unpacks to more than %d bytes. Put back an intact copy of this object. Or move it out of the backup location and run the command again, which then reads the previously saved version, if there is one."
+                            .formatted(BYTES_MAX));
         }
         return new String(file, StandardCharsets.UTF_8);
     }
