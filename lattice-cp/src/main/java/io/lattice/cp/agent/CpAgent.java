@@ -203,7 +203,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             copiedNanos = nanos.getAsLong() - age.toNanos();
         } catch (IOException e) {
             LOG.warn(
-                    "ignoring the manifest that is cached on disk, and waiting for the control plane instead: {}",
+                    "ignoring the manifest that is cached on disk, and waiting for the control plane instead: {} (no action is needed if the control plane is reachable, because the node then replaces the cached copy)",
                     e.getMessage());
         }
     }
@@ -258,7 +258,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             if (!closed) {
                 if (outage == null) {
                     LOG.warn(
-                            "the control plane does not respond, and this node keeps trying: {}",
+                            "the control plane does not respond, and this node keeps trying: {} (if this persists, check that the control plane runs, and this node's network path and certificates for it)",
                             e.getMessage());
                 } else {
                     LOG.debug("the control plane still doesn't answer: {}", e.getMessage());
@@ -269,7 +269,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (RuntimeException e) {
             // An unexpected failure must not end the polling. Meanwhile the manifest's growing age
             // makes the failure visible.
-            LOG.error("cannot update the manifest from the control plane, and will try again", e);
+            LOG.error("cannot update the manifest from the control plane, and will try again. No action is needed unless this repeats. If it does, report a bug with this log.", e);
             outage = e.toString();
             return false;
         }
@@ -417,7 +417,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         try {
             if (!thread.join(STOP_TIME)) {
                 LOG.warn(
-                        "the thread that watches the control plane did not stop within {}",
+                        "the thread that watches the control plane did not stop within {}. The node continues to stop, and no action is needed.",
                         STOP_TIME);
             }
         } catch (InterruptedException e) {

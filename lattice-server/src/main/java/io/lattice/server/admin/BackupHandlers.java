@@ -34,7 +34,7 @@ public final class BackupHandlers {
 
     private static final Status NO_TARGET =
             Status.FAILED_PRECONDITION.withDescription(
-                    "lattice: continuous backup is off: backup.to is not set on the node that serves the tenant");
+                    "lattice: continuous backup is off: backup.to is not set on the node that serves the tenant. To turn it on, set backup.to on every node and restart the nodes.");
 
     private final TenantDirectory directory;
     private final String target;

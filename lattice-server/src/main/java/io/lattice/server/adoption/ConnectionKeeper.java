@@ -60,7 +60,7 @@ record ConnectionKeeper(
             String reason = SourceException.describe(e);
             if (link.refusals().put(endpoint.toString(), reason) == null) {
                 LOG.warn(
-                        "tenant {} cannot relay to an endpoint of etcd: {}",
+                        "tenant {} cannot relay to an endpoint of etcd: {} (the node uses the other endpoints, if there are any, and tries this one again; if this persists, fix or remove the endpoint)",
                         tenant.name(),
                         SourceException.punctuated(reason));
             }

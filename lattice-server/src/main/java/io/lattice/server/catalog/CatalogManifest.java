@@ -356,7 +356,7 @@ public final class CatalogManifest implements ManifestSource {
             }
         } catch (IOException e) {
             LOG.error(
-                    "cannot save the catalog of tenants to disk, so this node will lack the current one if it restarts while group g1 is unreachable",
+                    "cannot save the catalog of tenants to disk, so this node will lack the current one if it restarts while group g1 is unreachable. Check the free space, the permissions and the disk of the data directory.",
                     e);
         }
     }

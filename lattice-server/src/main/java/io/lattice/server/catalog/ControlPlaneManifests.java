@@ -111,7 +111,7 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
 
     private static void remind(CpAgent agent) {
         LOG.warn(
-                "waiting for a manifest from the control plane, because none is cached on disk: {}",
+                "waiting for a manifest from the control plane, because none is cached on disk: {} (the node starts by itself once the control plane gives it a valid manifest; check that with `lattice cp show`)",
                 obstacle(agent));
     }
 

@@ -36,7 +36,7 @@ public final class IdentityExchange implements AutoCloseable {
                     this::poll,
                     e ->
                             LOG.warn(
-                                    "cannot ask the other nodes which certificates are revoked; will retry",
+                                    "cannot ask the other nodes which certificates are revoked; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
                                     e));
     private long rounds;
 

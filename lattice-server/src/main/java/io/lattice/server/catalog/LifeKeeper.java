@@ -54,7 +54,7 @@ public final class LifeKeeper implements AutoCloseable {
                     this::poll,
                     e ->
                             LOG.warn(
-                                    "cannot check whether the other nodes belong to the same copy of this cluster; will retry",
+                                    "cannot check whether the other nodes belong to the same copy of this cluster; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
                                     e));
 
     /// The life that each of this node's logs would stand for, by group.
@@ -166,7 +166,7 @@ public final class LifeKeeper implements AutoCloseable {
             }
         } catch (IOException e) {
             LOG.error(
-                    "cannot save the id that tells this cluster from restored copies of it, so this node will lack the id if it restarts while the first group is unreachable",
+                    "cannot save the id that tells this cluster from restored copies of it, so this node will lack the id if it restarts while the first group is unreachable. Check the free space, the permissions and the disk of the data directory.",
                     e);
         }
     }

@@ -27,7 +27,7 @@ public final class RememberedRevocations implements AutoCloseable {
                     this::poll,
                     e ->
                             LOG.warn(
-                                    "some certificate revocations are not stored in the catalog yet, so backups do not include them: {}",
+                                    "some certificate revocations are not stored in the catalog yet, so backups do not include them: {} (this is retried; if it persists, check the cluster with `lattice status`)",
                                     e.toString()));
 
     public RememberedRevocations(ManifestSource source, LiveTenants tenants, AccessChanges access) {

@@ -116,7 +116,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                         e);
             }
             LOG.warn(
-                    "cannot read the backup, so the certificate revocations that it records do not apply yet: {}",
+                    "cannot read the backup, so the certificate revocations that it records do not apply yet: {} (the node keeps trying; if this persists, check that the backup location is readable, and the keyring if it is encrypted)",
                     e.getMessage());
         }
         PeriodicTask polls =
@@ -126,7 +126,7 @@ public final class SavedAccessLoader implements AutoCloseable {
                         () -> poll(first),
                         e ->
                                 LOG.warn(
-                                        "cannot yet store the administrators and revocations from the backup in this cluster; will retry: {}",
+                                        "cannot yet store the administrators and revocations from the backup in this cluster; will retry: {} (no action is needed unless this persists; then check group g1 with `lattice status`)",
                                         e.toString()));
         task = polls;
         polls.startNow();

@@ -152,7 +152,7 @@ public final class SeenIdentities {
             }
         } catch (IOException e) {
             LOG.error(
-                    "cannot save the tenants' certificate identities to disk, so this node may forget a revocation if it restarts",
+                    "cannot save the tenants' certificate identities to disk, so this node may forget a revocation if it restarts. Check the free space, the permissions and the disk of the data directory.",
                     e);
         }
     }

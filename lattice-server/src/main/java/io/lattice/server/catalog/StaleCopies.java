@@ -58,7 +58,7 @@ public final class StaleCopies implements AutoCloseable {
                     this::round,
                     e ->
                             LOG.warn(
-                                    "cannot ask the other groups whether they have newer copies of this node's tenants; will retry",
+                                    "cannot ask the other groups whether they have newer copies of this node's tenants; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
                                     e));
 
     /// The folders that a restore has left for this start. A group among them was restored to the same point
@@ -295,7 +295,7 @@ public final class StaleCopies implements AutoCloseable {
             file.write(ComparedLogs.newBuilder().putAllLogIds(compared).build());
         } catch (IOException e) {
             LOG.error(
-                    "cannot save the result of comparing tenants with the other groups, so after a restart this node will wait for those groups again",
+                    "cannot save the result of comparing tenants with the other groups, so after a restart this node will wait for those groups again. Check the free space, the permissions and the disk of the data directory.",
                     e);
         }
         uncompared.remove(group, logId);

@@ -367,7 +367,7 @@ final class HostedGroups {
         } catch (RuntimeException e) {
             // The Ratis division may close concurrently. The next poll retries soon.
             LOG.warn(
-                    "cannot bring the members of group {} in line with its configured nodes; will retry",
+                    "cannot bring the members of group {} in line with its configured nodes; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
                     group.name(),
                     e);
         }
@@ -481,7 +481,7 @@ final class HostedGroups {
             placements = Placement.of(node.config(), manifest);
         } catch (IOException e) {
             LOG.warn(
-                    "cannot apply the new manifest, so this node keeps its groups {}: {}",
+                    "cannot apply the new manifest, so this node keeps its groups {}: {} (fix this cause in the manifest or in this node's configuration)",
                     groups.keySet(),
                     e.getMessage());
             return;

@@ -52,7 +52,7 @@ final class NodeIntroductions implements AutoCloseable {
                     this::poll,
                     e ->
                             LOG.warn(
-                                    "cannot ask the other nodes for their certificates; will retry",
+                                    "cannot ask the other nodes for their certificates; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
                                     e));
 
     // Accessed only by the thread.

@@ -63,7 +63,7 @@ public record OrchestratedRecovery(
         List<PeerAddress> others = RaftMapping.otherPeers(config.cluster());
         if (others.stream().noneMatch(peer -> peer.nodeId().equals(survivor))) {
             throw new IOException(
-                    "cannot recover from node %s: it is not listed in this node's cluster.peers"
+                    "cannot recover from node %s: it is not listed in this node's cluster.peers. Check the name of the surviving node, and that cluster.peers lists it."
                             .formatted(survivor));
         }
         report.accept(

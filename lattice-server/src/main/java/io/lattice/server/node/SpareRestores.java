@@ -67,7 +67,7 @@ final class SpareRestores implements AutoCloseable {
 
     private void giveUp(Throwable failure) {
         LOG.warn(
-                "cannot delete the restored data of groups that this node does not host; will retry at the next start",
+                "cannot delete the restored data of groups that this node does not host; will retry at the next start. Until then the data only takes up disk space. If this repeats, fix the cause below.",
                 failure);
         polling.stop();
     }

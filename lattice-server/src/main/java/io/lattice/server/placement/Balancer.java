@@ -101,7 +101,7 @@ public final class Balancer {
                 return;
             } catch (StatusRuntimeException e) {
                 LOG.warn(
-                        "automatic balancing cannot move tenant {}: {}",
+                        "automatic balancing cannot move tenant {}: {} (the tenant stays in its group, and balancing goes on; no action is needed unless this repeats)",
                         move.getTenant(),
                         e.getMessage());
                 candidates.remove(move.getTo());

@@ -229,7 +229,7 @@ public final class GroupMoves implements AutoCloseable {
                 Thread.sleep(RETRY_PAUSE);
             } catch (RuntimeException e) {
                 LOG.error(
-                        "moving or cleaning up the tenant in keyspace {} failed, and will be retried",
+                        "moving or cleaning up the tenant in keyspace {} failed, and will be retried. No action is needed unless this repeats. If it does, report a bug with this log.",
                         keyspace,
                         e);
                 Thread.sleep(RETRY_PAUSE);

@@ -75,7 +75,7 @@ final class MoveJob implements MoveGroups {
             LOG.info("tenant {} has moved to group {}", tenant, target);
         } else {
             LOG.warn(
-                    "the move did not complete, so tenant {} stays in group {}: {}",
+                    "the move did not complete, so tenant {} stays in group {}: {} (the move is not retried; to try again, run `lattice tenant move`)",
                     tenant,
                     source.name(),
                     move.getFailure());

@@ -171,7 +171,7 @@ public final class MoveRequests {
             }
             throw Status.FAILED_PRECONDITION
                     .withDescription(
-                            "lattice: it is too late to cancel the move: group %s has already handed tenant %s over to the target group"
+                            "lattice: it is too late to cancel the move: group %s has already handed tenant %s over to the target group. Let the move finish, and then move the tenant back with `lattice tenant move`."
                                     .formatted(document.getGroup(), name))
                     .withCause(e)
                     .asRuntimeException();

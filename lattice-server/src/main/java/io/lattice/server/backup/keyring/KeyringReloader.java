@@ -42,7 +42,7 @@ final class KeyringReloader implements AutoCloseable {
                                         ? FILE_INTERVAL
                                         : PROGRAM_INTERVAL,
                         this::poll,
-                        e -> LOG.error("cannot check the keyring for changes", e));
+                        e -> LOG.error("cannot check the keyring for changes. The node keeps using its present keys, and checks again. If this repeats, report a bug with this log.", e));
     }
 
     /// Starts polling, unless the source is a pipe, which can be read only once.
@@ -65,7 +65,7 @@ final class KeyringReloader implements AutoCloseable {
             if (!problem.equals(reported) && !closed) {
                 reported = problem;
                 LOG.error(
-                        "cannot reload the keyring, so the previous one stays in use, with the active key {}: {}",
+                        "cannot reload the keyring, so the previous one stays in use, with the active key {}: {} (fix this cause, and the node reloads the keyring without a restart)",
                         current.activeId(),
                         problem,
                         e instanceof IOException ? null : e);

@@ -83,7 +83,7 @@ final class BaseWriter implements AutoCloseable {
             retryNanos.put(name, now + Math.max(PAUSE_NANOS_MIN, PAUSE_FACTOR * (now - began)));
             String text = Marks.describe(e);
             LOG.warn(
-                    "could not write a full snapshot (base) of tenant {} to the backup, and will try again: {}",
+                    "could not write a full snapshot (base) of tenant {} to the backup, and will try again: {} (if this persists, see LatticeBackupFailing in docs/troubleshooting.md)",
                     name,
                     text);
             LOG.debug("the cause", e);

@@ -56,7 +56,7 @@ final class CoverageReporter {
         } catch (IOException | StoreUnavailableException e) {
             if (!failing) {
                 LOG.warn(
-                        "could not record in the backup up to what time it is complete, and will try again: {}",
+                        "could not record in the backup up to what time it is complete, and will try again: {} (if this persists, see LatticeBackupFailing in docs/troubleshooting.md)",
                         e.getMessage());
             }
             failing = true;

@@ -166,7 +166,7 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
             return e.keyId();
         } catch (IOException e) {
             LOG.warn(
-                    "cannot check whether backup timeline {} is encrypted: {}",
+                    "cannot check whether backup timeline {} is encrypted: {} (the backup goes on without this check; make sure that the backup location is readable, and that a keyring is configured if the backup should be encrypted)",
                     timeline,
                     e.getMessage());
         }

@@ -51,7 +51,7 @@ final class DocumentShipper {
         } catch (IOException e) {
             if (!failing) {
                 LOG.warn(
-                        "could not back up the {}, and will try again: {}",
+                        "could not back up the {}, and will try again: {} (if this persists, see LatticeBackupFailing in docs/troubleshooting.md)",
                         kind.word(),
                         e.getMessage());
             }

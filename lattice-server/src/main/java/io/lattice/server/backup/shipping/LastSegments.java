@@ -93,7 +93,7 @@ final class LastSegments {
             }
             if (!workers.finish(left(TIME_MAX))) {
                 LOG.warn(
-                        "this node is stopping, and could not back up all of its last changes within {}",
+                        "this node is stopping, and could not back up all of its last changes within {}. The changes remain in the cluster, and are backed up once their group has a leader that can write to the backup location. Keep the nodes' data until then.",
                         Durations.format(TIME_MAX));
             }
         }
@@ -162,7 +162,7 @@ final class LastSegments {
             }
         } catch (IOException e) {
             LOG.warn(
-                    "this node is stopping, and could not back up the last changes of tenant {}: {}",
+                    "this node is stopping, and could not back up the last changes of tenant {}: {} (the changes remain in the cluster, and are backed up once their group has a leader that can write to the backup location)",
                     tenant.tenant().name(),
                     e.getMessage());
         }

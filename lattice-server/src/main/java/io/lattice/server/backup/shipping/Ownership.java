@@ -461,7 +461,7 @@ final class Ownership {
             }
         } catch (IOException e) {
             LOG.warn(
-                    "could not delete an outdated ownership claim from the backup location: {}",
+                    "could not delete an outdated ownership claim from the backup location: {} (no action is needed unless this repeats; then check that the node may delete objects there)",
                     e.getMessage());
         }
     }

@@ -49,7 +49,7 @@ record Pruning(ObjectStore store, Duration retention, NodeClock clock) {
             return "";
         } catch (IOException e) {
             LOG.warn(
-                    "could not delete the expired objects of backup timeline {}: {}",
+                    "could not delete the expired objects of backup timeline {}: {} (this is retried; if it persists, check that the node may delete objects in the backup location)",
                     id,
                     e.getMessage());
             return "expired objects cannot be deleted: " + Marks.describe(e);

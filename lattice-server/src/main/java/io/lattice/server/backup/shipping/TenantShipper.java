@@ -344,7 +344,7 @@ final class TenantShipper {
             throw e;
         } catch (IOException | RuntimeException e) {
             LOG.warn(
-                    "could not check and prune the backup of tenant {}: {}",
+                    "could not check and prune the backup of tenant {}: {} (this is retried; if it persists, check the backup location and `lattice backup status`)",
                     tenant.tenant().name(),
                     Marks.describe(e));
             LOG.debug("the cause", e);
@@ -513,7 +513,7 @@ final class TenantShipper {
         long requests = attemptedRequests;
         if (tenant.state().backup().getSegmentFailure().isEmpty()) {
             LOG.warn(
-                    "the backup of tenant {} failed, and will be retried: {}",
+                    "the backup of tenant {} failed, and will be retried: {} (if this persists, see LatticeBackupFailing in docs/troubleshooting.md)",
                     tenant.tenant().name(),
                     text);
         }
