@@ -194,16 +194,16 @@ final class NodeRunner {
         try {
             if (!stopper.join(timeout)) {
                 LOG.error(
-                        "the node did not shut down within {} ms (admin.shutdown_timeout_ms), ending the process",
+                        "the node did not shut down within {} ms (admin.shutdown_timeout_ms), ending the process. The node recovers at its next start, as after a crash. If it repeats, check its disk, or raise that setting.",
                         timeout.toMillis());
                 return false;
             }
         } catch (InterruptedException e) {
-            LOG.error("interrupted while waiting for the node to shut down", e);
+            LOG.error("interrupted while waiting for the node to shut down. No action is needed unless the node fails to start again.", e);
             return false;
         }
         if (failure.get() != null) {
-            LOG.error("the node failed to shut down cleanly", failure.get());
+            LOG.error("the node failed to shut down cleanly. It recovers at its next start, as after a crash. If it repeats, report a bug with this log.", failure.get());
             return false;
         }
         return true;

@@ -48,7 +48,7 @@ final class ServiceManager {
             Thread.currentThread().interrupt();
         } catch (Exception e) {
             LOG.warn(
-                    "cannot notify systemd at {} (NOTIFY_SOCKET) that this node is ready",
+                    "cannot notify systemd at {} (NOTIFY_SOCKET) that this node is ready. The node runs, but systemd may stop it when the start times out. Check that the node's user can write to that socket.",
                     socket,
                     e);
         } finally {

@@ -148,7 +148,7 @@ public final class CorruptionCheck implements AutoCloseable {
                 }
             } catch (ExecutionException | RejectedExecutionException e) {
                 LOG.warn(
-                        "this node's data of group {} can't be compared with the other members' yet; retrying",
+                        "this node's data of group {} can't be compared with the other members' yet; retrying. No action is needed unless it persists. Then check this node's disk, and the members with `lattice status`.",
                         groupName,
                         e);
                 giveUpLeadershipIfDamaged(e);
@@ -206,7 +206,7 @@ public final class CorruptionCheck implements AutoCloseable {
                             e);
                 } else {
                     LOG.warn(
-                            "corruption check: the members' data of tenant {} can't be compared; retrying later",
+                            "corruption check: the members' data of tenant {} can't be compared; retrying later. No action is needed unless it persists. Then check this node's disk, and the members with `lattice status`.",
                             tenant.name(),
                             e);
                     giveUpLeadershipIfDamaged(e);

@@ -236,7 +236,7 @@ final class Http2Request implements HttpStream {
             }
         } catch (Http2Exception e) {
             LOG.warn(
-                    "could not update the HTTP/2 flow-control window of a stream on connection {}",
+                    "could not update the HTTP/2 flow-control window of a stream on connection {}. That call is reset, and the client can repeat it. No action is needed unless it happens often.",
                     ctx.channel(),
                     e);
             reset(Http2Error.INTERNAL_ERROR);

@@ -147,7 +147,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     public void overdue() {
         cutOff =
                 Status.RESOURCE_EXHAUSTED.withDescription(
-                        "lattice: the call was ended because the client did not read the response in time");
+                        "lattice: the call was ended because the client did not read the response in time. Read responses faster, or request fewer keys at a time.");
         wake();
     }
 

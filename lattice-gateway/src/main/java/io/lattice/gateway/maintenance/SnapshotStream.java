@@ -101,7 +101,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     public void overdue() {
         cutOff(
                 Status.RESOURCE_EXHAUSTED.withDescription(
-                        "lattice: the call was ended because the client did not read the response in time"));
+                        "lattice: the call was ended because the client did not read the response in time. Save the snapshot again, over a faster connection or to a faster disk."));
     }
 
     /// Sends everything and ends the call.

@@ -53,7 +53,7 @@ public final class TlsReloader implements AutoCloseable {
                         Thread.ofPlatform().name("lattice-tls").daemon(),
                         () -> interval,
                         this::poll,
-                        e -> LOG.error("cannot check the TLS files for changes", e));
+                        e -> LOG.error("cannot check the TLS files for changes. The loaded certificates stay in use, and the node checks again by itself. If it persists, report a bug with this log.", e));
     }
 
     /// A factory that creates a [Use] from the initially loaded material.
@@ -167,7 +167,7 @@ public final class TlsReloader implements AutoCloseable {
                 }
                 settled = found;
                 LOG.error(
-                        "{}: cannot load the changed certificate, key or CA, so the previous ones stay in use: {}",
+                        "{}: cannot load the changed certificate, key or CA, so the previous ones stay in use: {} (correct the files, and the node loads them without a restart)",
                         port,
                         e.getMessage(),
                         e instanceof IOException ? null : e);

@@ -179,7 +179,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         if (!ended && untaken.isHeld()) {
             end(
                     Status.UNAVAILABLE.withDescription(
-                            "lattice: the watch stream was closed because the client did not read its events in time"));
+                            "lattice: the watch stream was closed because the client did not read its events in time. Watch again from the revision after the last one received, and read the events faster."));
             control.reset(true);
         }
     }

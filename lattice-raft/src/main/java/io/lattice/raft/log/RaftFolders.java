@@ -88,7 +88,7 @@ public final class RaftFolders {
         } catch (IOException e) {
             // Some file systems have fixed permissions.
             LOG.warn(
-                    "cannot restrict the permissions of the Raft log's directory, so other users may be able to read it: {}",
+                    "cannot restrict the permissions of the Raft log's directory, so other users may be able to read it: {} (restrict access to the log directory yourself, with chmod 700 or the mount options)",
                     e.toString());
         }
     }

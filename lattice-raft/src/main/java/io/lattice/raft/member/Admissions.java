@@ -159,7 +159,7 @@ final class Admissions {
             preparation.run();
         } catch (IOException | RuntimeException e) {
             LOG.warn(
-                    "could not make a new checkpoint for the joining member {}, which is added anyway",
+                    "could not make a new checkpoint for the joining member {}, which is added anyway. It may take longer to catch up. If it does not catch up, check this node's disk and its free space.",
                     raftId,
                     e);
         }

@@ -47,7 +47,7 @@ record MembershipChanges(RatisCalls calls, RaftView view) {
                         LOG.info("the members are {}", changed);
                     } else {
                         LOG.warn(
-                                "could not change the group's members to {}: {}",
+                                "could not change the group's members to {}: {} (if this repeats, check with `lattice status` that the members are running and reach each other)",
                                 changed,
                                 cause.getMessage());
                     }

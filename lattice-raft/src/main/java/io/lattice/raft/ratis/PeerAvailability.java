@@ -71,7 +71,7 @@ final class PeerAvailability {
         long silenceMs = appender.silenceMs();
         if (silenceMs > 2 * electionTimeoutMs && lost.add(peer)) {
             LOG.warn(
-                    "lost peer {} at {}: {}",
+                    "lost peer {} at {}: {} (this node keeps trying to reach it; unless it was stopped on purpose, check that node and the network)",
                     peer,
                     appender.getFollower().getPeer().getAddress(),
                     appender.trouble());

@@ -443,7 +443,7 @@ final class PushingAppender extends LogAppenderBase {
                 fatal.accept("cannot read Raft log entries that a follower needs", e);
             } else if (!unreadable && first >= getRaftLog().getStartIndex()) {
                 LOG.error(
-                        "cannot read entry {} from the Raft log to send it to {}",
+                        "cannot read entry {} from the Raft log to send it to {}. The leader tries again by itself. If that member does not catch up, check the disk of this node's log directory.",
                         first,
                         follower,
                         e);

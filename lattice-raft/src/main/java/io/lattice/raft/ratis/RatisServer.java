@@ -207,7 +207,7 @@ public final class RatisServer {
                         closed.complete(null);
                     } catch (IOException | RuntimeException | Error e) {
                         // Perhaps nobody waits any more.
-                        LOG.warn("the Raft server did not shut down cleanly", e);
+                        LOG.warn("the Raft server did not shut down cleanly. No action is needed unless the node fails to start again.", e);
                         closed.completeExceptionally(e);
                     }
                 });
@@ -232,7 +232,7 @@ public final class RatisServer {
         while (!groupsClosed.getAsBoolean()) {
             if (patienceMs <= 0) {
                 LOG.warn(
-                        "a Raft group has not finished shutting down, and may still write to disk");
+                        "a Raft group has not finished shutting down, and may still write to disk. Wait until the process has exited before you touch its directories. If it repeats, check this node's disk.");
                 return;
             }
             TimeUnit.MILLISECONDS.sleep(CLOSE_LOOK_MS);

@@ -103,11 +103,11 @@ final class SnapshotTransfers {
         failedNanos = now;
         if (cause instanceof IOException) {
             LOG.warn(
-                    "failed to send a snapshot to {}: {}",
+                    "failed to send a snapshot to {}: {} (the leader tries again by itself; if it persists, check both nodes' logs and disks, and the network between them)",
                     appender.getFollowerId(),
                     cause.getMessage());
         } else {
-            LOG.warn("failed to send a snapshot to {}", appender.getFollowerId(), cause);
+            LOG.warn("failed to send a snapshot to {}. The leader tries again by itself. If it persists, report a bug with this log.", appender.getFollowerId(), cause);
         }
     }
 

@@ -98,7 +98,7 @@ final class RepairRecord {
             FileTrees.moveOver(root.resolve(PENDING), folder());
         } catch (IOException e) {
             LOG.warn(
-                    "could not record the completed repair on disk, so this member will not remember it after a restart",
+                    "could not record the completed repair on disk, so this member will not remember it after a restart. The repair itself has succeeded. Check this node's disk and its free space.",
                     e);
         }
     }

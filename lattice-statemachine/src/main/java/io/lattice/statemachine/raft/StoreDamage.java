@@ -93,7 +93,7 @@ final class StoreDamage {
         boolean repeated = record.isRecentAt(mark());
         if (found.compareAndSet(null, new Found(damage, repeated))) {
             LOG.error(
-                    "this member stops leading and serving: {} is damaged ({})",
+                    "this member stops leading and serving: {} is damaged ({}). Check this node's disk. The member normally repairs itself from the other members, and `lattice status` says whether it does. See LatticeStoreDamaged in docs/troubleshooting.md.",
                     damage.file(),
                     damage.finding());
         }

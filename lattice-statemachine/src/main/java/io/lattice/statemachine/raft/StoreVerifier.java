@@ -119,7 +119,7 @@ public final class StoreVerifier {
         // A checkpoint may be deleted while it is verified. Most of its tables are the database's.
         if (storage.has(checkpoint) && damage.isIntact(current, verified)) {
             LOG.warn(
-                    "replacing a damaged checkpoint by a copy of the intact database: {}",
+                    "replacing a damaged checkpoint by a copy of the intact database: {} (no data is lost, but check this node's disk and its kernel log)",
                     failure instanceof DamagedFileException found
                             ? found.file()
                             : failure.getMessage());
