@@ -171,7 +171,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         try {
             request = new Http2Request(this, ctx, stream, headers);
         } catch (IllegalArgumentException e) {
-            LOG.debug("not a request, from {}", ctx.channel(), e);
+            LOG.debug("rejected an invalid HTTP/2 request from {}", ctx.channel(), e);
             reset(ctx, streamId);
             return;
         }

@@ -117,7 +117,7 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
         if (!rules.hosts().isEmpty()
                 && rules.hosts().stream().noneMatch(host -> isGoodFor(leaf, host))) {
             throw new CertificateException(
-                    "the certificate of %s is not valid for any of the allowed hosts %s"
+                    "the certificate of %s is not valid for any of the allowed hosts %s (set by cluster.peer_hosts for nodes, and by client_hosts for clients)"
                             .formatted(leaf.getSubjectX500Principal(), rules.hosts()));
         }
     }

@@ -86,7 +86,7 @@ public final class FailedHandshakes {
             return;
         }
         LOG.warn(
-                "rejected connection on {} endpoint: remote-addr={} left_out={} error={}",
+                "rejected connection on {} endpoint: remote-addr={} left_out={} (earlier rejections that were not logged) error={}",
                 endpoint,
                 address,
                 leftOut,

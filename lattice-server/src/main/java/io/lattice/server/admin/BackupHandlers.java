@@ -129,7 +129,7 @@ public final class BackupHandlers {
         if (request.getSetbacksCount() > ClockSetbacks.COUNT_MAX) {
             throw Status.INVALID_ARGUMENT
                     .withDescription(
-                            "lattice: the import request has %d entries in its field setbacks, but the limit is %d"
+                            "lattice: the import request has %d entries in its field setbacks, but the limit is %d. Each entry is a period in which a leader's clock had jumped back. Merge neighbouring periods into longer ones that cover them, and send the request again."
                                     .formatted(request.getSetbacksCount(), ClockSetbacks.COUNT_MAX))
                     .asRuntimeException();
         }

@@ -212,7 +212,7 @@ public final class AgreedManifest implements ManifestSource {
                     new MembersFile.Known(members, notedAt, !removed && !members.hasNode(nodeId)));
         } catch (IOException e) {
             LOG.warn(
-                    "cannot save the list of members in the data directory, so this node will use an outdated list after a restart. Check the free space, the permissions and the disk of the data directory.",
+                    "cannot save the list of members in the data directory, so this node will use an outdated list after a restart. Check the free space, the permissions and the disk of the data directory. The list is saved again only when the members change, or when this node has restarted and caught up with its group.",
                     e);
         }
     }

@@ -231,7 +231,7 @@ public final class SeenNames implements FormerNames {
             }
         } catch (IOException e) {
             LOG.error(
-                    "cannot save the names of removed tenants to disk, so after a restart this node may not notice that a name has a new owner. Check the free space, the permissions and the disk of the data directory.",
+                    "cannot save the names of removed tenants to disk, so after a restart this node may not notice that a name has a new owner. Check the free space, the permissions and the disk of the data directory. The node tries to save them again at the next change of tenants, nodes or groups.",
                     e);
         }
     }

@@ -63,7 +63,7 @@ final class MoveJob implements MoveGroups {
                 logEnd();
                 return;
             } catch (IOException | StatusRuntimeException | StoreUnavailableException e) {
-                LOG.info("the move of tenant {} is taken up again: {}", tenant, e.getMessage());
+                LOG.info("the move of tenant {} is retried automatically: {}", tenant, e.getMessage());
             }
             Thread.sleep(pauseMs);
         }

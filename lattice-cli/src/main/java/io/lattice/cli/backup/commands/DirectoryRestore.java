@@ -93,7 +93,8 @@ final class DirectoryRestore {
         if (byGroup.isEmpty()) {
             throw new IOException(
                     "there is nothing to restore: "
-                            + String.join("; ", report.stream().map(Sentences::clause).toList()));
+                            + String.join("; ", report.stream().map(Sentences::clause).toList())
+                            + ". To restore an erased tenant, name it with --tenant, or pass --at with a time before the erasure. Otherwise check --from and the point to restore to.");
         }
         if (!choice.groups.isEmpty()) {
             if (Collections.disjoint(choice.groups, byGroup.keySet())) {

@@ -135,7 +135,8 @@ public final class Segments {
                         throw new BadObjectException(
                                 path,
                                 "was written after a different version of the preceding object "
-                                        + predecessor.name());
+                                        + predecessor.name()
+                                        + " (one of the two was replaced, so a restore cannot replay changes past this point; earlier points are not affected; put the original object back, or write a new full snapshot with `lattice backup now --base`)");
                     }
                     HistoryRecord boundary = records(path, hashed, name, sink);
                     byte[] hash = sha256.digest();
