@@ -474,7 +474,9 @@ public final class RaftHost implements AutoCloseable {
             spread.tick(now, led());
         } catch (RuntimeException e) {
             // A group may close meanwhile; balance can wait.
-            LOG.warn("could not balance the groups' leaders across the nodes. The node tries again by itself, so no action is needed unless it persists. Then report a bug with this log.", e);
+            LOG.warn(
+                    "could not balance the groups' leaders across the nodes. The node tries again by itself, so no action is needed unless it persists. Then report a bug with this log.",
+                    e);
         }
     }
 

@@ -198,9 +198,10 @@ class ListenerTest {
 
         try (LogLines lines = LogLines.of(Formation.class)) {
             TestNode.Beginning beginning = nodes.begin("n1");
-            await().atMost(LIMIT).until(() -> lines.count("waiting for all nodes to found") > 0);
+            await().atMost(LIMIT)
+                    .until(() -> lines.count("waiting for all nodes to bootstrap") > 0);
             TestNode restarted = nodes.start("n2");
-            await().atMost(LIMIT).until(() -> lines.count("group test exists on [n2]") > 0);
+            await().atMost(LIMIT).until(() -> lines.count("group test already exists on [n2]") > 0);
 
             assertThat(beginning.isDone()).isFalse();
             assertThat(restarted.getLocally("before")).isEqualTo("1");

@@ -169,7 +169,10 @@ final class ConsoleServer implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            LOG.error("the console's API call {} failed unexpectedly. Try it again. If it repeats, report a bug with this log.", VisibleText.line(name), e);
+            LOG.error(
+                    "the console's API call {} failed unexpectedly. Try it again. If it repeats, report a bug with this log.",
+                    VisibleText.line(name),
+                    e);
             lines.fail(HttpURLConnection.HTTP_INTERNAL_ERROR, e);
         }
     }

@@ -199,11 +199,15 @@ final class NodeRunner {
                 return false;
             }
         } catch (InterruptedException e) {
-            LOG.error("interrupted while waiting for the node to shut down. No action is needed unless the node fails to start again.", e);
+            LOG.error(
+                    "interrupted while waiting for the node to shut down. No action is needed unless the node fails to start again.",
+                    e);
             return false;
         }
         if (failure.get() != null) {
-            LOG.error("the node failed to shut down cleanly. It recovers at its next start, as after a crash. If it repeats, report a bug with this log.", failure.get());
+            LOG.error(
+                    "the node failed to shut down cleanly. It recovers at its next start, as after a crash. If it repeats, report a bug with this log.",
+                    failure.get());
             return false;
         }
         return true;

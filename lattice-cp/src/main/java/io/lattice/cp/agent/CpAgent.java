@@ -269,7 +269,9 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (RuntimeException e) {
             // An unexpected failure must not end the polling. Meanwhile the manifest's growing age
             // makes the failure visible.
-            LOG.error("cannot update the manifest from the control plane, and will try again. No action is needed unless this repeats. If it does, report a bug with this log.", e);
+            LOG.error(
+                    "cannot update the manifest from the control plane, and will try again. No action is needed unless this repeats. If it does, report a bug with this log.",
+                    e);
             outage = e.toString();
             return false;
         }

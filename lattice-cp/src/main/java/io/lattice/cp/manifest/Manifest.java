@@ -267,7 +267,8 @@ public record Manifest(
             voters = List.copyOf(voters);
             listeners = List.copyOf(listeners);
             if (voters.isEmpty()) {
-                throw new IllegalArgumentException("the member list of a Raft group has no voter, but needs at least one");
+                throw new IllegalArgumentException(
+                        "the member list of a Raft group has no voter, but needs at least one");
             }
         }
 

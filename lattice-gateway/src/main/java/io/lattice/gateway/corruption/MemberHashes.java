@@ -112,7 +112,9 @@ final class MemberHashes implements DataHasher {
             var _ =
                     CompletableFuture.supplyAsync(() -> answer(request), lane)
                             .exceptionally(e -> {
-                                LOG.warn("corruption check: this node's data can't be hashed. This node is left out of this comparison. If it repeats, check its disk, and look for damage with `lattice status`.", e);
+                                LOG.warn(
+                                        "corruption check: this node's data can't be hashed. This node is left out of this comparison. If it repeats, check its disk, and look for damage with `lattice status`.",
+                                        e);
                                 return UNKNOWN;
                             })
                             .thenAccept(callback);

@@ -118,7 +118,11 @@ record Endpoints(
                 exchange.reply(UNKNOWN);
             }
         } catch (RuntimeException e) {
-            LOG.error("{} {} failed unexpectedly. Only this HTTP request is affected. Report a bug with this log.", exchange.method(), exchange.path(), e);
+            LOG.error(
+                    "{} {} failed unexpectedly. Only this HTTP request is affected. Report a bug with this log.",
+                    exchange.method(),
+                    exchange.path(),
+                    e);
             exchange.reply(FAILED);
         }
     }

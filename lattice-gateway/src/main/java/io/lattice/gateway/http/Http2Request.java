@@ -98,7 +98,8 @@ final class Http2Request implements HttpStream {
             }
         }
         if (headers.contains(HttpHeaderNames.CONNECTION)) {
-            throw new IllegalArgumentException("the request has a Connection header, which HTTP/2 forbids (the client or its proxy must stop sending that header; nothing needs doing on this node)");
+            throw new IllegalArgumentException(
+                    "the request has a Connection header, which HTTP/2 forbids (the client or its proxy must stop sending that header; nothing needs doing on this node)");
         }
         if (head.authority() != null) {
             headers.set(HttpHeaderNames.HOST, head.authority().toString());

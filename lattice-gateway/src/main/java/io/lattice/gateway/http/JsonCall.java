@@ -271,8 +271,12 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
         } catch (InvalidProtocolBufferException e) {
             return JsonStatus.unparsable(e);
         } catch (RuntimeException e) {
-            LOG.warn("a request of {} could not be parsed. Only this request has failed. The error is unexpected, so report a bug with this log.", method.name(), e);
-            return Status.INTERNAL.withDescription("lattice: the request could not be parsed. It was not executed. Check its JSON, and if that is valid, report a bug with the node's log.");
+            LOG.warn(
+                    "a request of {} could not be parsed. Only this request has failed. The error is unexpected, so report a bug with this log.",
+                    method.name(),
+                    e);
+            return Status.INTERNAL.withDescription(
+                    "lattice: the request could not be parsed. It was not executed. Check its JSON, and if that is valid, report a bug with the node's log.");
         }
     }
 

@@ -85,7 +85,9 @@ final class MetricsPage {
         try {
             return HttpReply.of(HttpResponseStatus.OK, PROMETHEUS_TEXT, text.get());
         } catch (RuntimeException e) {
-            LOG.warn("could not produce the /metrics page. This scrape fails, and the next one tries again. If it repeats, report a bug with this log.", e);
+            LOG.warn(
+                    "could not produce the /metrics page. This scrape fails, and the next one tries again. If it repeats, report a bug with this log.",
+                    e);
             return HttpReply.text(
                     HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error\n");
         }

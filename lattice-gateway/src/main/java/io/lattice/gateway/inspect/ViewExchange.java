@@ -77,7 +77,8 @@ public final class ViewExchange {
                         .get(target);
         if (reply == null) {
             throw Status.UNAVAILABLE
-                    .withDescription("lattice: the requested node did not respond on its Raft port. Check with `lattice status` that it is running, and try again.")
+                    .withDescription(
+                            "lattice: the requested node did not respond on its Raft port. Check with `lattice status` that it is running, and try again.")
                     .asRuntimeException();
         }
         return reply;
@@ -88,7 +89,8 @@ public final class ViewExchange {
         Tenant tenant = tenants.get().named(request.getTenant());
         if (tenant == null) {
             throw Status.UNAVAILABLE
-                    .withDescription("lattice: the node does not know the tenant. If the tenant was just created, try again in a moment.")
+                    .withDescription(
+                            "lattice: the node does not know the tenant. If the tenant was just created, try again in a moment.")
                     .asRuntimeException();
         }
         return describe(

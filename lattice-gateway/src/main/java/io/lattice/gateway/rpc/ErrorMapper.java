@@ -113,7 +113,9 @@ public final class ErrorMapper {
             case StatusRuntimeException e -> e.getStatus();
             case StatusException e -> e.getStatus();
             default -> {
-                LOG.error("a call failed unexpectedly. The client receives an internal error. Report a bug with this log and the output of `lattice version`.", t);
+                LOG.error(
+                        "a call failed unexpectedly. The client receives an internal error. Report a bug with this log and the output of `lattice version`.",
+                        t);
                 yield Status.INTERNAL.withDescription("lattice: internal error: " + t);
             }
         };

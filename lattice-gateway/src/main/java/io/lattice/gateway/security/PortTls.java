@@ -155,7 +155,9 @@ public final class PortTls implements TlsReloader.Use {
             manager.updateTrustCredentials(material.ca().toArray(X509Certificate[]::new));
             return manager;
         } catch (GeneralSecurityException e) {
-            throw new IOException("cannot use the CA certificates (the CA file was read, but the Java runtime could not build a trust store from it; check the runtime's security providers and keystore.type in its java.security file, or use a standard Java runtime)", e);
+            throw new IOException(
+                    "cannot use the CA certificates (the CA file was read, but the Java runtime could not build a trust store from it; check the runtime's security providers and keystore.type in its java.security file, or use a standard Java runtime)",
+                    e);
         }
     }
 

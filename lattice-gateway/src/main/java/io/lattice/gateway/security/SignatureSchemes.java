@@ -96,7 +96,9 @@ public final class SignatureSchemes {
                                     ValueLayout.ADDRESS,
                                     ValueLayout.JAVA_LONG));
         } catch (IOException | RuntimeException e) {
-            LOG.warn("using the JDK's TLS, which is slower: BoringSSL cannot be configured. TLS still works, so no action is needed unless it is too slow. Then report a bug with this log.", e);
+            LOG.warn(
+                    "using the JDK's TLS, which is slower: BoringSSL cannot be configured. TLS still works, so no action is needed unless it is too slow. Then report a bug with this log.",
+                    e);
             return null;
         }
     }

@@ -39,7 +39,10 @@ public final class SubjectNames {
                 }
             }
         } catch (InvalidNameException e) {
-            LOG.warn("the subject of a certificate can't be read: {}. It counts as having no common name. If it needs one to be accepted, reissue it.", subject, e);
+            LOG.warn(
+                    "the subject of a certificate can't be read: {}. It counts as having no common name. If it needs one to be accepted, reissue it.",
+                    subject,
+                    e);
         }
         return names;
     }
@@ -56,7 +59,9 @@ public final class SubjectNames {
                             .map(name -> String.valueOf(name.get(1)))
                             .toList();
         } catch (CertificateParsingException e) {
-            LOG.warn("the alternative names of a certificate can't be read. It counts as having none. If a client or peer is refused for that reason, reissue its certificate.", e);
+            LOG.warn(
+                    "the alternative names of a certificate can't be read. It counts as having none. If a client or peer is refused for that reason, reissue its certificate.",
+                    e);
             return List.of();
         }
     }

@@ -56,7 +56,9 @@ public final class SwappableTls implements TlsReloader.Use {
         try {
             trust.updateTrustCredentials(material.ca().toArray(X509Certificate[]::new));
         } catch (GeneralSecurityException e) {
-            throw new IOException("cannot use the CA certificates (the CA file was read, but the Java runtime could not build a trust store from it; check the runtime's security providers and keystore.type in its java.security file, or use a standard Java runtime)", e);
+            throw new IOException(
+                    "cannot use the CA certificates (the CA file was read, but the Java runtime could not build a trust store from it; check the runtime's security providers and keystore.type in its java.security file, or use a standard Java runtime)",
+                    e);
         }
         peers = material.peers();
         keys.updateIdentityCredentials(

@@ -53,7 +53,10 @@ public final class TlsReloader implements AutoCloseable {
                         Thread.ofPlatform().name("lattice-tls").daemon(),
                         () -> interval,
                         this::poll,
-                        e -> LOG.error("cannot check the TLS files for changes. The loaded certificates stay in use, and the node checks again by itself. If it persists, report a bug with this log.", e));
+                        e ->
+                                LOG.error(
+                                        "cannot check the TLS files for changes. The loaded certificates stay in use, and the node checks again by itself. If it persists, report a bug with this log.",
+                                        e));
     }
 
     /// A factory that creates a [Use] from the initially loaded material.

@@ -94,7 +94,10 @@ final class ResponseWriter {
                 writes.remove().run();
             }
         } catch (RuntimeException e) {
-            LOG.error("could not write a response to the client connection {}. Calls on this connection may fail. If it repeats, report a bug with this log.", ctx.channel(), e);
+            LOG.error(
+                    "could not write a response to the client connection {}. Calls on this connection may fail. If it repeats, report a bug with this log.",
+                    ctx.channel(),
+                    e);
             http2.onError(ctx, true, e);
         } finally {
             http2.flush(ctx);

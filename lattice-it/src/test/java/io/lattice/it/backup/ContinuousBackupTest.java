@@ -729,7 +729,10 @@ class ContinuousBackupTest {
 
         Path data = CLUSTERS.directory("late-data");
         assertThat(restoreTo(data, folder, at).err())
-                .contains("the backup of tenant acme covers", "--allow-older");
+                .contains(
+                        "the backup covers only the time up to",
+                        "for tenant acme",
+                        "--allow-older");
         assertThat(restoreTo(data, folder, at, "--allow-older").orThrow().err())
                 .contains("before --at");
         restoreTo(CLUSTERS.directory("late-now"), folder, "--at=now").orThrow();

@@ -178,7 +178,7 @@ class EncryptedBackupTest {
         put("outdated");
 
         assertThat(lattice("backup", "now", "--endpoints", cluster.endpoints()).err())
-                .contains("encrypted with key " + thirdKey, "active key " + secondKey);
+                .contains("encrypted with key " + thirdKey, "active key is " + secondKey);
         assertThat(objects("")).isSubsetOf(before);
     }
 

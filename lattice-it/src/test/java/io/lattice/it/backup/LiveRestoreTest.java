@@ -392,8 +392,7 @@ class LiveRestoreTest {
         node.run("tenant", "erase", "shop", "--data-in=g1", "--yes").orThrow();
         node.run("tenant", "resume", "shop").orThrow();
 
-        assertThat(node.run("tenant", "create", "shop").err())
-                .contains("a backup that has its data");
+        assertThat(node.run("tenant", "create", "shop").err()).contains("the backup still has it");
 
         node.run("tenant", "create", "shop", "--empty").orThrow();
         assertThat(node.get("shop", "k")).isEmpty();

@@ -101,7 +101,7 @@ class RestoredAccessTest {
                         "backup restore --from=%s --data-dir=%s"
                                 .formatted(backup, backup.resolveSibling("without" + name));
                 assertThat(BackedUpNode.lattice("backup", "verify", "--from", backup).err())
-                        .contains("lost the whole folder of " + name);
+                        .contains("lost the whole folder of tenant " + name);
                 assertThat(operator.lattice(restore).err()).contains("add --skip-tenant " + name);
                 administer(restore + " --skip-tenant=" + name);
             } finally {

@@ -111,8 +111,8 @@ class SeaweedContractTest extends BucketContract {
 
             assertThat(read(trusting, "object")).isEqualTo(random(PART_BYTES + 1));
             assertThatThrownBy(() -> doubting.open("object"))
-                    .hasMessageEndingWith(
-                            "TLS failed: the server's certificate is from an unknown authority");
+                    .hasMessageContaining(
+                            "TLS failed: the server's certificate is from an unknown authority (name its CA");
         }
     }
 

@@ -207,7 +207,7 @@ class EveryFileFlippedTest {
         assertThat(refusals).as(said).hasSize(1);
         String refusal = refusals.getFirst();
         assertThat(refusal)
-                .containsAnyOf(DamagedFile.PROCEDURE, "delete it", "docs/replace-a-disk.md");
+                .containsAnyOf(DamagedFile.PROCEDURE, "Delete it", "docs/replace-a-disk.md");
         return flips.stream()
                 .filter(flip -> refusal.contains(flip.file() + " is damaged"))
                 .findFirst()

@@ -100,7 +100,7 @@ class CpCommandTest {
         Command.Result broken = lattice(null, connected(cp, "show"));
         assertThat(broken.exit()).isEqualTo(1);
         assertThat(broken.out()).contains("/clustor/v1/tenants/acme\n{oops");
-        assertThat(broken.err()).contains("/clustor/v1/tenants/acme: found");
+        assertThat(broken.err()).contains("/clustor/v1/tenants/acme: invalid JSON");
         Command.Result mended = apply(cp, null, "--yes", "--prune", edited.toString());
         assertThat(mended.out()).contains("(what is there can't be read)", "applied at revision 5");
     }

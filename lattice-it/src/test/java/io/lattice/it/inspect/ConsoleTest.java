@@ -413,7 +413,7 @@ class ConsoleTest {
                         .contains("--write");
             }
             browser.open(readOnly.origin() + "/#/keys");
-            browser.see("the access token is missing or invalid");
+            browser.see("The access token is missing or invalid");
             browser.open(readOnly.link().toString());
             browser.see("Read-only");
             browser.open(readOnly.origin() + "/#/changes?prefix=/config/");

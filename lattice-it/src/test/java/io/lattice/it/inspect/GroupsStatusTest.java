@@ -82,10 +82,7 @@ class GroupsStatusTest {
         grown.cluster().wipe(1);
         grown.cluster().startNode(1);
 
-        await(
-                "status",
-                1,
-                "PROBLEM: Tenant acme serves no clients, because its data is not in the Raft group");
+        await("status", 1, "PROBLEM: Tenant acme is missing from its group, and serves no clients");
     }
 
     @Test

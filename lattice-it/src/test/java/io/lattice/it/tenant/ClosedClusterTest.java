@@ -192,7 +192,7 @@ class ClosedClusterTest {
                 });
 
         assertThat(operator.lattice("tenant disarm kept").orThrow().out())
-                .contains("no longer has the alarm");
+                .contains("no longer has the NOSPACE alarm");
         operator.lattice("du --tenant=kept").orThrow();
         operator.lattice("undo --tenant=kept --revision=3 --yes").orThrow();
         assertThat(operator.lattice("tenant compact kept --yes").orThrow().out())

@@ -85,7 +85,7 @@ class ControlPlaneAccessTest {
 
         assertThat(stranger.get(2)).isEqualTo(DENIED);
         assertThat(operator.lattice("tenant set acme --identity=caller2").err())
-                .contains("so that node's certificate has this identity too");
+                .contains("because a node's certificate has it");
     }
 
     private void aMemberThatMissesARevocationIsFencedOff() throws IOException {

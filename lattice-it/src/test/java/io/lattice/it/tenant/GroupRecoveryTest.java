@@ -510,7 +510,8 @@ class GroupRecoveryTest {
                                 .formatted(cluster.node(0).host(), cluster.node(0).raftPort())));
         assertThatThrownBy(Command.run(GrownCluster.LIMIT, shrink)::orThrow)
                 .hasMessageContainingAll("the cluster refuses", "`lattice node remove n2`");
-        assertThat(lattice("node remove n2 --to n3").err()).contains("outside group g2");
+        assertThat(lattice("node remove n2 --to n3").err())
+                .contains("cannot be the replacement in group g2");
         lattice("node remove n2 --to n1").orThrow();
         grown.await("n2 is removed", () -> members.memberRemove(remove).hasHeader());
 

@@ -67,7 +67,9 @@ public final class Scrubber implements AutoCloseable {
         } catch (StoreUnavailableException e) {
             LOG.debug("a snapshot is being installed, or the group is closed", e);
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("a checkpoint was not verified or replaced; the next round tries again. If it repeats, check this node's disk and its free space.", e);
+            LOG.warn(
+                    "a checkpoint was not verified or replaced; the next round tries again. If it repeats, check this node's disk and its free space.",
+                    e);
         }
     }
 
@@ -93,7 +95,8 @@ public final class Scrubber implements AutoCloseable {
         thread.interrupt();
         try {
             if (thread.isAlive() && !thread.join(CLOSE_WAIT)) {
-                LOG.warn("a file is still being verified while the node stops. No action is needed, but if it repeats, check whether this node's disk is slow.");
+                LOG.warn(
+                        "a file is still being verified while the node stops. No action is needed, but if it repeats, check whether this node's disk is slow.");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -78,7 +78,9 @@ public final class Leadership implements AutoCloseable {
             return;
         }
         relievedNanos = System.nanoTime();
-        LOG.warn("giving up leadership: {} (the group elects a leader by itself; `lattice status` shows whether this node needs attention)", reason);
+        LOG.warn(
+                "giving up leadership: {} (the group elects a leader by itself; `lattice status` shows whether this node needs attention)",
+                reason);
         thread.execute(this::handOver);
     }
 
@@ -238,7 +240,10 @@ public final class Leadership implements AutoCloseable {
                     .whenComplete((reply, e) -> {
                         if (e != null || !reply.isSuccess()) {
                             // A leader whose disk hangs does not learn of its success.
-                            LOG.warn("the leadership transfer may have failed: {} (no action is needed if `lattice status` shows a healthy leader)", reply, e);
+                            LOG.warn(
+                                    "the leadership transfer may have failed: {} (no action is needed if `lattice status` shows a healthy leader)",
+                                    reply,
+                                    e);
                         }
                     })
                     .thenApply(RaftClientReply::isSuccess);

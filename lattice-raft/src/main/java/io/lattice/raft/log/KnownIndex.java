@@ -48,7 +48,9 @@ public final class KnownIndex implements AutoCloseable {
         String text = new String(content, StandardCharsets.ISO_8859_1);
         Long index = Longs.tryParse(text.substring(0, Math.max(0, text.indexOf(' '))));
         if (index == null || index < 0 || !text.equals(format(index))) {
-            LOG.warn("{} is damaged, so it is ignored and written again. The file holds no client data. If it repeats, check this node's disk.", file);
+            LOG.warn(
+                    "{} is damaged, so it is ignored and written again. The file holds no client data. If it repeats, check this node's disk.",
+                    file);
             return -1;
         }
         return index;

@@ -64,7 +64,10 @@ final class Promotions {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             if (!view.isClosing()) {
-                LOG.warn("could not promote {} to a voter. The leader tries again by itself. If it persists, check that member with `lattice status`.", raftId, e);
+                LOG.warn(
+                        "could not promote {} to a voter. The leader tries again by itself. If it persists, check that member with `lattice status`.",
+                        raftId,
+                        e);
             }
         } finally {
             attempts.remove(raftId);

@@ -163,7 +163,9 @@ public final class PeerServer {
                                                 reply.setStored(
                                                         StoredReply.newBuilder().setIndex(index))));
                 case REQUEST_NOT_SET ->
-                        LOG.warn("a peer sent a request of an unknown kind: {} (the request with this ID is ignored; check that all nodes run the same version of Lattice)", request.getId());
+                        LOG.warn(
+                                "a peer sent a request of an unknown kind: {} (the request with this ID is ignored; check that all nodes run the same version of Lattice)",
+                                request.getId());
             }
         }
 

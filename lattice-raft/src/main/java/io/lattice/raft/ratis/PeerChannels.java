@@ -93,7 +93,8 @@ final class PeerChannels implements AutoCloseable {
         RaftPeer peer = newest.get(id);
         if (peer == null) {
             throw new IOException(
-                    "the peer %s is not among the known peers %s (this can happen briefly while a member is added or removed, and the call is retried; if it persists, check the members with `lattice status`, and report a bug)".formatted(id, newest.keySet()));
+                    "the peer %s is not among the known peers %s (this can happen briefly while a member is added or removed, and the call is retried; if it persists, check the members with `lattice status`, and report a bug)"
+                            .formatted(id, newest.keySet()));
         }
         return pairs.computeIfAbsent(
                 id, _ -> new Pair(channel(peer.getAddress()), channel(peer.getAddress())));

@@ -207,7 +207,9 @@ public final class RatisServer {
                         closed.complete(null);
                     } catch (IOException | RuntimeException | Error e) {
                         // Perhaps nobody waits any more.
-                        LOG.warn("the Raft server did not shut down cleanly. No action is needed unless the node fails to start again.", e);
+                        LOG.warn(
+                                "the Raft server did not shut down cleanly. No action is needed unless the node fails to start again.",
+                                e);
                         closed.completeExceptionally(e);
                     }
                 });

@@ -372,7 +372,9 @@ final class SerializedAppends {
 
     /// Fails the queued requests on another thread, because their callbacks may reenter this class.
     private static void fail(Turns turns) {
-        IOException forgotten = new IOException("an earlier append never completed, so the appends queued behind it were dropped (this can happen when a snapshot is installed or a group stops; the leader sends them again, and nothing needs doing)");
+        IOException forgotten =
+                new IOException(
+                        "an earlier append never completed, so the appends queued behind it were dropped (this can happen when a snapshot is installed or a group stops; the leader sends them again, and nothing needs doing)");
         List<Waiting> failed = List.copyOf(turns.waiting);
         Thread.ofVirtual()
                 .name("append-in-turn")

@@ -107,7 +107,10 @@ final class SnapshotTransfers {
                     appender.getFollowerId(),
                     cause.getMessage());
         } else {
-            LOG.warn("failed to send a snapshot to {}. The leader tries again by itself. If it persists, report a bug with this log.", appender.getFollowerId(), cause);
+            LOG.warn(
+                    "failed to send a snapshot to {}. The leader tries again by itself. If it persists, report a bug with this log.",
+                    appender.getFollowerId(),
+                    cause);
         }
     }
 

@@ -189,7 +189,8 @@ final class FollowSession {
         if (feed.hasEnded()) {
             // Behind an unrecognised proxy, only the watch shows that etcd is the same process.
             throw new SourceException(
-                    "Lattice's watch on %s has ended during the switch, so the switch is aborted. Replication reconnects by itself. Run `lattice adopt switch` again when `lattice adopt status` says that it is safe.".formatted(member.endpoint()));
+                    "Lattice's watch on %s has ended during the switch, so the switch is aborted. Replication reconnects by itself. Run `lattice adopt switch` again when `lattice adopt status` says that it is safe."
+                            .formatted(member.endpoint()));
         }
     }
 

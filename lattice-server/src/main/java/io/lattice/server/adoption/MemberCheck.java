@@ -38,7 +38,7 @@ record MemberCheck(SourceMember member) {
         Matcher version = SUPPORTED.matcher(status.getVersion());
         require(
                 status.getHeader().getClusterId() != 0,
-                "the server reports no cluster ID, so it is not etcd, but perhaps kine. Lattice can only follow etcd 3.5 or later.");
+                "the server reports no cluster ID, so it is not etcd. It may be kine. Lattice can only follow etcd 3.5 or later.");
         require(
                 version.matches(),
                 "this member runs etcd %s. %s".formatted(status.getVersion(), VERSION_ADVICE));

@@ -41,7 +41,8 @@ public final class DirectorySwap implements AutoCloseable {
         boolean locked = false;
         try {
             if (lock.tryLock() == null || !DataFolder.isOfEtcd(folder)) {
-                throw new IOException("another process is already migrating this directory. Make sure that only one process is started on it.");
+                throw new IOException(
+                        "another process is already migrating this directory. Make sure that only one process is started on it.");
             }
             discard();
             locked = true;

@@ -100,7 +100,10 @@ final class ClusterAccess implements AutoCloseable {
                     Thread.ofVirtual().name("lattice-balance"),
                     () -> BALANCE_PAUSE,
                     this::balance,
-                    e -> LOG.warn("automatic balancing of tenants failed; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.", e));
+                    e ->
+                            LOG.warn(
+                                    "automatic balancing of tenants failed; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
+                                    e));
 
     /// The groups of this node. There are none until [#offer].
     private volatile @Nullable HostedGroups groups;

@@ -121,7 +121,9 @@ final class GroupReadiness {
         if (leader != null) {
             leaderSeenNanos = now;
         } else if (now - leaderSeenNanos >= leaderlessNanos && applied >= committed) {
-            LOG.warn("group {} has no leader: only serializable reads are served. If this persists, start the group's voters that are down, or check the network and the certificates between their Raft ports.", group);
+            LOG.warn(
+                    "group {} has no leader: only serializable reads are served. If this persists, start the group's voters that are down, or check the network and the certificates between their Raft ports.",
+                    group);
             becomeReady();
             return;
         }

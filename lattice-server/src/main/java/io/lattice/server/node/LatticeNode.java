@@ -153,7 +153,9 @@ public final class LatticeNode {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException e) {
-            LOG.error("the node did not stop cleanly. It can be started again as usual. If the cause below names a file or a disk, check that first.", e);
+            LOG.error(
+                    "the node did not stop cleanly. It can be started again as usual. If the cause below names a file or a disk, check that first.",
+                    e);
         } finally {
             parts.context().threads().close();
             parts.context().passwords().close();

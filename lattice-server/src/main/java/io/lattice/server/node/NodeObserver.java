@@ -140,7 +140,9 @@ final class NodeObserver implements AutoCloseable {
         if (failure instanceof StoreUnavailableException) {
             LOG.debug("a snapshot is being installed", failure);
         } else {
-            LOG.warn("polling the state of this node failed. Its metrics and health checks may be out of date until the next poll succeeds. No action is needed unless this repeats. If it does, report a bug with this log.", failure);
+            LOG.warn(
+                    "polling the state of this node failed. Its metrics and health checks may be out of date until the next poll succeeds. No action is needed unless this repeats. If it does, report a bug with this log.",
+                    failure);
         }
     }
 

@@ -38,7 +38,9 @@ final class Rollback implements AutoCloseable {
             try {
                 opened.pop().close();
             } catch (Exception e) {
-                LOG.warn("cannot close a component of the node after the failed start. This needs no action of its own: fix the error that made the start fail.", e);
+                LOG.warn(
+                        "cannot close a component of the node after the failed start. This needs no action of its own: fix the error that made the start fail.",
+                        e);
             }
         }
         if (interrupted) {

@@ -35,7 +35,9 @@ public final class BuildVersion {
             build.load(in);
             return build.getProperty(name, "");
         } catch (IOException e) {
-            throw new UncheckedIOException("the version can't be read from this program's own jar file, because of an I/O error. Check the disk that Lattice is installed on, and reinstall Lattice.", e);
+            throw new UncheckedIOException(
+                    "the version can't be read from this program's own jar file, because of an I/O error. Check the disk that Lattice is installed on, and reinstall Lattice.",
+                    e);
         }
     }
 }

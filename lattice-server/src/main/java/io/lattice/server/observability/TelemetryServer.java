@@ -87,7 +87,9 @@ final class TelemetryServer implements AutoCloseable {
             started = new TelemetryServer(address, pages, health);
         } catch (IOException e) {
             throw new IOException(
-                    "the metrics port %s can't be bound: %s. Free that address, or set another in telemetry.metrics_bind or telemetry.metrics_urls (--listen-metrics-urls).".formatted(address, e.getMessage()), e);
+                    "the metrics port %s can't be bound: %s. Free that address, or set another in telemetry.metrics_bind or telemetry.metrics_urls (--listen-metrics-urls)."
+                            .formatted(address, e.getMessage()),
+                    e);
         }
         started.server.start();
         return started;
@@ -148,7 +150,10 @@ final class TelemetryServer implements AutoCloseable {
         try {
             body = make(page, exchange);
         } catch (RuntimeException e) {
-            LOG.warn("cannot generate the page {}. Only this HTTP request failed. If it repeats, report a bug with this log.", exchange.getRequestURI(), e);
+            LOG.warn(
+                    "cannot generate the page {}. Only this HTTP request failed. If it repeats, report a bug with this log.",
+                    exchange.getRequestURI(),
+                    e);
             answer(
                     exchange,
                     500,

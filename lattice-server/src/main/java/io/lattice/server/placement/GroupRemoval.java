@@ -105,7 +105,7 @@ record GroupRemoval(ClusterCatalog catalog, GroupCalls groups, RemoveGroupReques
                                                 0, Math.min(tenants.size(), NAMED_TENANTS_MAX))));
         if (survey.groups().containsKey(name)) {
             throw refusal(
-                    "cannot remove the group: there is still data of %s. Move the tenants away with `lattice tenant move`, and erase any stale copy that `lattice tenant list` shows in this group."
+                    "cannot remove the group: there is still data of %s, and the group has a majority. Move the tenants away with `lattice tenant move`, and erase any stale copy that `lattice tenant list` shows in this group."
                             .formatted(held));
         }
         // The probes outlast an election. This node makes one too.

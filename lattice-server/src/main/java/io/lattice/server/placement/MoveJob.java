@@ -63,7 +63,10 @@ final class MoveJob implements MoveGroups {
                 logEnd();
                 return;
             } catch (IOException | StatusRuntimeException | StoreUnavailableException e) {
-                LOG.info("the move of tenant {} is retried automatically: {}", tenant, e.getMessage());
+                LOG.info(
+                        "the move of tenant {} is retried automatically: {}",
+                        tenant,
+                        e.getMessage());
             }
             Thread.sleep(pauseMs);
         }

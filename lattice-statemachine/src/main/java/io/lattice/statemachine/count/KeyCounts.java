@@ -217,7 +217,9 @@ public final class KeyCounts implements AutoCloseable {
             }
         } catch (DamagedFileException e) {
             // The counts stay exact or unknown, and no other thread is started.
-            LOG.warn("stopped updating the key counts, because {} is damaged. Check this node's disk, and see LatticeStoreDamaged in docs/troubleshooting.md.", e.file());
+            LOG.warn(
+                    "stopped updating the key counts, because {} is damaged. Check this node's disk, and see LatticeStoreDamaged in docs/troubleshooting.md.",
+                    e.file());
             synchronized (lock) {
                 piece = null;
             }

@@ -71,7 +71,9 @@ public final class Mover {
             } else if (e.refusal() != Refusal.STALE_STEP) {
                 cancel(e.refusal().text());
             } else if (!hasFailed(residence())) {
-                throw new IOException("a group has refused an outdated step, because the move had meanwhile gone on or restarted, as after a change of leader (nothing needs doing)", e);
+                throw new IOException(
+                        "a group has refused an outdated step, because the move had meanwhile gone on or restarted, as after a change of leader (nothing needs doing)",
+                        e);
             }
         }
     }

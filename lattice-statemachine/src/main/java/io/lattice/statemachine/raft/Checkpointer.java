@@ -155,7 +155,9 @@ final class Checkpointer {
                 try {
                     deletion.run();
                 } catch (IOException | UncheckedIOException e) {
-                    LOG.warn("could not delete obsolete files, which still take up disk space. No data is affected. If it repeats, check this node's disk and the permissions of its data directory.", e);
+                    LOG.warn(
+                            "could not delete obsolete files, which still take up disk space. No data is affected. If it repeats, check this node's disk and the permissions of its data directory.",
+                            e);
                 }
             });
         } catch (RejectedExecutionException e) {
@@ -338,7 +340,8 @@ final class Checkpointer {
         thread.shutdown();
         try {
             if (!thread.awaitTermination(1, TimeUnit.MINUTES)) {
-                LOG.warn("a checkpoint is still being made while the node stops. The node has waited a minute and does not wait longer. If it repeats, check whether its disk is slow.");
+                LOG.warn(
+                        "a checkpoint is still being made while the node stops. The node has waited a minute and does not wait longer. If it repeats, check whether its disk is slow.");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

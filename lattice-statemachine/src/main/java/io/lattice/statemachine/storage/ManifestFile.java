@@ -98,7 +98,10 @@ public final class ManifestFile {
                 return readOnce(file, reading);
             } catch (IOException first) {
                 T content = readOnce(file, reading);
-                LOG.warn("{} was read only at the second attempt: {} (check this node's disk and its kernel log; nothing else needs doing unless this repeats)", file, first.getMessage());
+                LOG.warn(
+                        "{} was read only at the second attempt: {} (check this node's disk and its kernel log; nothing else needs doing unless this repeats)",
+                        file,
+                        first.getMessage());
                 return content;
             }
         } catch (IOException e) {

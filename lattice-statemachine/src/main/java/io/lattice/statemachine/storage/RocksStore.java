@@ -121,7 +121,9 @@ public final class RocksStore implements StoreReader, AutoCloseable {
                 StoreDirectory.dropUnreadableIdentity(directory);
             }
             RocksStore store = openOnce(directory, options, readOnly);
-            LOG.warn("the store was opened only at the second attempt: {} (check this node's disk and its kernel log; nothing else needs doing unless this repeats)", first.getMessage());
+            LOG.warn(
+                    "the store was opened only at the second attempt: {} (check this node's disk and its kernel log; nothing else needs doing unless this repeats)",
+                    first.getMessage());
             return store;
         }
     }

@@ -115,7 +115,10 @@ final class StoreDirectory {
             var _ = FileTrees.read(identity);
         } catch (IOException e) {
             if (identity.toFile().delete()) {
-                LOG.warn("{} cannot be read, so it is recreated: {} (no data depends on this file, but check this node's disk)", identity, e.getMessage());
+                LOG.warn(
+                        "{} cannot be read, so it is recreated: {} (no data depends on this file, but check this node's disk)",
+                        identity,
+                        e.getMessage());
             }
         }
     }

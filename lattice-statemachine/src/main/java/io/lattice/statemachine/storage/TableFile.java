@@ -41,7 +41,10 @@ public final class TableFile {
                     throw first;
                 }
                 read(table);
-                LOG.warn("{} was read only at the second attempt: {} (check this node's disk and its kernel log; nothing else needs doing unless this repeats)", table, first.getMessage());
+                LOG.warn(
+                        "{} was read only at the second attempt: {} (check this node's disk and its kernel log; nothing else needs doing unless this repeats)",
+                        table,
+                        first.getMessage());
             }
         } catch (RocksDBException e) {
             if (Files.notExists(table)) {

@@ -42,7 +42,10 @@ final class KeyringReloader implements AutoCloseable {
                                         ? FILE_INTERVAL
                                         : PROGRAM_INTERVAL,
                         this::poll,
-                        e -> LOG.error("cannot check the keyring for changes. The node keeps using its present keys, and checks again. If this repeats, report a bug with this log.", e));
+                        e ->
+                                LOG.error(
+                                        "cannot check the keyring for changes. The node keeps using its present keys, and checks again. If this repeats, report a bug with this log.",
+                                        e));
     }
 
     /// Starts polling, unless the source is a pipe, which can be read only once.

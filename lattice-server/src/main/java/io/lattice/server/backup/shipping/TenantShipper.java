@@ -75,7 +75,7 @@ final class TenantShipper {
 
         UnrelatedException(HostedTenant tenant, SavedData hidden) {
             super(
-                    "it is not backed up, because it did not start from its backup, which has %3$s. If the tenant is still empty, get that back with `lattice backup restore --from URL --tenant %1$s --into %1$s`. Otherwise restore group %2$s (docs/backup.md). To keep the present data instead, run `lattice backup now --tenant %1$s --take-over`."
+                    "it is not backed up, because it did not start from its backup, which has %3$s. If the tenant is still empty, get that back with `lattice backup restore --tenant %1$s --into %1$s` with --from and the backup's location. Otherwise restore group %2$s (docs/backup.md). To keep the present data instead, run `lattice backup now --tenant %1$s --take-over`."
                             .formatted(
                                     tenant.tenant().name(),
                                     tenant.tenant().group(),
