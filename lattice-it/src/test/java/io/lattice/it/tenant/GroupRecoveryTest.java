@@ -261,7 +261,7 @@ class GroupRecoveryTest {
         assertThat(lattice("tenant erase acme --data-in g2").out())
                 .contains("The backup has saved revision 1000000003.");
         lattice("tenant erase acme --data-in g2 --yes").orThrow();
-        awaitStatus("Tenant acme serves no clients, because its data is not in the Raft group");
+        awaitStatus("Tenant acme is missing from its group, and serves no clients");
         Command.Result partial = lattice("backup now");
         assertThat(partial.out()).contains("_catalog is backed up");
         assertThat(partial.err()).contains("acme were not backed up", "lattice status");
