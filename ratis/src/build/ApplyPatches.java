@@ -84,7 +84,9 @@ final class ApplyPatches {
             case "method" -> hook(name, rule[3], replacingMethod(rule[3], rule[4]));
             case "call" ->
                     hook(name, rule[4], replacingCall(rule[3], rule[4], rule[5], fields(rule)));
-            default -> problems.add("found " + rule[0] + "; allowed rely, replace, method, call");
+            default ->
+                    problems.add(
+                            "unknown rule " + rule[0] + ": expected rely, replace, method or call");
         }
     }
 
@@ -96,7 +98,9 @@ final class ApplyPatches {
         }
         String found = HexFormat.of().formatHex(digest.digest(), 0, CHECKSUM_BYTES);
         if (!found.equals(reviewed)) {
-            problems.add("%s has changed: found %s; allowed %s".formatted(name, found, reviewed));
+            problems.add(
+                    "%s has changed: its checksum is %s instead of %s"
+                            .formatted(name, found, reviewed));
         }
     }
 
@@ -128,7 +132,9 @@ final class ApplyPatches {
         matches = 0;
         Files.write(file, ClassFile.of().transformClass(ClassFile.of().parse(file), change));
         if (matches != 1) {
-            problems.add("found %s %d times in %s; allowed once".formatted(method, matches, name));
+            problems.add(
+                    "found %s %d times in %s, but it must occur once"
+                            .formatted(method, matches, name));
         }
     }
 

@@ -3,6 +3,7 @@ package io.lattice.cli.takeover;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.authpb.Permission;
 import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.AuthRoleGetRequest;
@@ -82,7 +83,7 @@ final class LiveMembers implements AutoCloseable {
                 }
                 failures.add(url.getAuthority() + " is the address of a different member");
             } catch (EtcdException e) {
-                failures.add(String.valueOf(e.getMessage()).replaceFirst("\\.$", ""));
+                failures.add(Sentences.clause(e.getMessage()));
             }
         }
         throw new IOException(

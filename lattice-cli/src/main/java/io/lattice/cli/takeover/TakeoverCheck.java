@@ -5,6 +5,7 @@ import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.Table;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.server.etcdflags.DirectorySwap;
@@ -160,7 +161,7 @@ public final class TakeoverCheck {
         } catch (EtcdException e) {
             problem(
                     e.hasCode(Status.Code.PERMISSION_DENIED)
-                            ? String.valueOf(e.getMessage()).replaceFirst("\\.$", "")
+                            ? Sentences.clause(e.getMessage())
                                     + ". The check needs the role root, so add --user root."
                             : String.valueOf(e.getMessage()));
         } catch (IOException | StorageException e) {

@@ -2,6 +2,7 @@ package io.lattice.cli.tenants;
 
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.Confirmation;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.CancelAdoptionRequest;
 import java.io.IOException;
@@ -74,7 +75,7 @@ final class AdoptCancelCommand extends AdminCommand {
                 status.getProblem().isEmpty()
                         ? ""
                         : "The copy may have data that etcd has lost (%s). "
-                                .formatted(TenantText.clause(status.getProblem()));
+                                .formatted(Sentences.clause(status.getProblem()));
         return "%sDelete the copy of %s in tenant %s, at revision %d?"
                 .formatted(
                         warning,

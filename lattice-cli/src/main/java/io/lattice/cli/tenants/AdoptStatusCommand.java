@@ -3,6 +3,7 @@ package io.lattice.cli.tenants;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.ClusterCommand;
 import io.lattice.cli.terminal.Table;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.AdoptionReport;
@@ -134,7 +135,7 @@ final class AdoptStatusCommand extends ClusterCommand {
                             status.getSwitchable()
                                     ? "A switch is safe"
                                     : "A switch is not safe: "
-                                            + TenantText.clause(status.getBypass()));
+                                            + Sentences.clause(status.getBypass()));
         }
         return switch (status.getState()) {
             case NONE ->
@@ -144,11 +145,11 @@ final class AdoptStatusCommand extends ClusterCommand {
             case CANCELLING -> "The copy is being deleted.";
             case STOPPED ->
                     "PROBLEM: %s.%nReplication has stopped, and the copy is kept as it is. To replicate again, run `lattice adopt start` for another tenant, or delete this copy with `lattice adopt cancel` and start again."
-                            .formatted(TenantText.clause(status.getProblem()));
+                            .formatted(Sentences.clause(status.getProblem()));
             case COPYING, FOLLOWING, SWITCHING, SWITCHED, UNRECOGNIZED ->
                     status.getProblem().isEmpty()
-                            ? "Waiting for %s.".formatted(TenantText.clause(status.getWaitingFor()))
-                            : "PROBLEM: %s.".formatted(TenantText.clause(status.getProblem()));
+                            ? "Waiting for %s.".formatted(Sentences.clause(status.getWaitingFor()))
+                            : "PROBLEM: %s.".formatted(Sentences.clause(status.getProblem()));
         };
     }
 }

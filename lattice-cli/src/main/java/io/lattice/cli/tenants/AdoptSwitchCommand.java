@@ -1,6 +1,7 @@
 package io.lattice.cli.tenants;
 
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.admin.AdoptionStatus;
 import io.lattice.proto.admin.SwitchAdoptionRequest;
 import io.lattice.proto.store.SwitchAttempt;
@@ -69,7 +70,7 @@ final class AdoptSwitchCommand extends AdminCommand {
             throw new IOException(
                     "the result of the switch is unknown: %s. Once the cluster responds, run `lattice adopt status --tenant %s` to see it."
                             .formatted(
-                                    TenantText.clause(String.valueOf(e.getMessage())),
+                                    Sentences.clause(String.valueOf(e.getMessage())),
                                     last.getTenant()),
                     e);
         }

@@ -2,6 +2,7 @@ package io.lattice.cli.tenants;
 
 import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.gateway.audit.Sentences;
 import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -56,8 +57,8 @@ final class TenantPromoteCommand extends AdminCommand {
                                 tenant,
                                 arriving ? "is promoted" : "was already promoted",
                                 importer.revision(),
-                                TenantText.clause(importer.describeService()),
+                                Sentences.clause(importer.describeService()),
                                 dropped,
-                                TenantText.clause(importer.age().describe())));
+                                Sentences.clause(importer.age().describe())));
     }
 }

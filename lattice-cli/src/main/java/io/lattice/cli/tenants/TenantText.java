@@ -19,11 +19,6 @@ import org.jspecify.annotations.Nullable;
 final class TenantText {
     private TenantText() {}
 
-    /// Returns a node's message without its final full stop, for use inside a sentence.
-    static String clause(String message) {
-        return message.replaceFirst("\\.$", "");
-    }
-
     static void list(List<TenantStatus> tenants, PrintWriter out, int columns) {
         Table table =
                 new Table("TENANT", "GROUP", "STATE", "REVISION", "STORED", "QUOTA", "LEASES");

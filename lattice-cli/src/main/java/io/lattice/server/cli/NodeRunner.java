@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.node.JoinSettings;
@@ -155,11 +156,7 @@ final class NodeRunner {
         String advice =
                 FileFailures.advice(description, paths.dataDir(), paths.walDir())
                         + JoinSettings.warning(config, program.isEtcd());
-        return advice.isEmpty() ? description : withoutFullStop(description) + advice;
-    }
-
-    private static String withoutFullStop(String text) {
-        return text.replaceFirst("\\.$", "");
+        return advice.isEmpty() ? description : Sentences.clause(description) + advice;
     }
 
     /// Returns the messages of a failure and its causes, without repetitions.
@@ -167,8 +164,8 @@ final class NodeRunner {
         String text = describeAlone(failure);
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
             String message = cause.getMessage();
-            if (message == null || !text.contains(withoutFullStop(message))) {
-                text = withoutFullStop(text) + "; caused by " + describeAlone(cause);
+            if (message == null || !text.contains(Sentences.clause(message))) {
+                text = Sentences.clause(text) + "; caused by " + describeAlone(cause);
             }
         }
         return text;

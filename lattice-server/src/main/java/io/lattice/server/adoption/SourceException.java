@@ -1,8 +1,8 @@
 package io.lattice.server.adoption;
 
 import com.google.common.base.Ascii;
-import com.google.common.base.CharMatcher;
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.server.backup.objects.FileFailures;
 import java.io.IOException;
@@ -62,7 +62,7 @@ final class SourceException extends IOException {
                     default ->
                             Objects.requireNonNullElseGet(failure.getMessage(), failure::toString);
                 };
-        return line(CharMatcher.is('.').trimTrailingFrom(text));
+        return line(Sentences.clause(text));
     }
 
     /// Ends a message of several sentences with a full stop, which an embedded failure lacks.

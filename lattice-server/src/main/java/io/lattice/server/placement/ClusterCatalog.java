@@ -1,7 +1,6 @@
 package io.lattice.server.placement;
 
 import com.google.common.base.Ascii;
-import com.google.common.base.CharMatcher;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.document.DocumentDraft;
@@ -11,6 +10,7 @@ import io.lattice.cp.manifest.AccessRules;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Route;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.gateway.groups.GroupHandlers;
@@ -284,9 +284,7 @@ public final class ClusterCatalog {
         try {
             return groups.describe(group, keyspaces, CALL_TIMEOUT);
         } catch (StatusRuntimeException e) {
-            String cause =
-                    CharMatcher.is('.')
-                            .trimTrailingFrom(String.valueOf(e.getStatus().getDescription()));
+            String cause = Sentences.clause(e.getStatus().getDescription());
             // With UNAVAILABLE, the client would go on trying for minutes.
             throw Status.FAILED_PRECONDITION
                     .withDescription(

@@ -1,7 +1,6 @@
 package io.lattice.cli.backup.commands;
 
 import io.lattice.cli.backup.restore.Selection;
-import io.lattice.cli.backup.restore.Sentences;
 import io.lattice.cli.backup.undo.Deletions;
 import io.lattice.cli.backup.undo.Goal;
 import io.lattice.cli.backup.undo.Plan;
@@ -13,6 +12,7 @@ import io.lattice.cli.terminal.ClusterConnection;
 import io.lattice.cli.terminal.Confirmation;
 import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ProgressBar;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.console.UndoReport;
 import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;

@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.statemachine.backup.SnapshotFile;

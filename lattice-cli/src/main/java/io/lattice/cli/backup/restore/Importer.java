@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.Progress;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.proto.admin.DescribeImportRequest;

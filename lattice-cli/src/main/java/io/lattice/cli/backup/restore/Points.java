@@ -1,5 +1,6 @@
 package io.lattice.cli.backup.restore;
 
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.ObjectName;

@@ -3,6 +3,7 @@ package io.lattice.cli.backup.restore;
 import com.google.common.collect.Iterables;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.Residence;

@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.manifest.GroupDocument;
 import io.lattice.proto.manifest.Replica;
 import io.lattice.proto.manifest.TenantDocument;

@@ -2,6 +2,7 @@ package io.lattice.cli.backup.restore;
 
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.ErasureMark;

@@ -1,10 +1,10 @@
 package io.lattice.cli.backup.undo;
 
-import io.lattice.cli.backup.restore.Sentences;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
 import io.lattice.cli.terminal.KeyText;
 import io.lattice.cli.terminal.Progress;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.console.UndoPlanView;
 import io.lattice.proto.console.UndoResult;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.lattice.server.backup.keyring;
 
 import com.google.common.base.Ascii;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.server.time.Durations;
 import java.io.IOException;
 import java.io.InputStream;
@@ -81,7 +82,7 @@ final class KeyringProgram {
         }
         kill(process);
         String said = said(errors);
-        throw new IOException(said.isEmpty() ? problem : problem.replaceFirst("\\.$", "") + said);
+        throw new IOException(said.isEmpty() ? problem : Sentences.clause(problem) + said);
     }
 
     private static byte[] readOutput(Process process) throws IOException {

@@ -1,4 +1,4 @@
-package io.lattice.cli.backup.restore;
+package io.lattice.gateway.audit;
 
 import org.jspecify.annotations.Nullable;
 
