@@ -48,13 +48,13 @@ final class Connection {
             text = "this client may not use the tenant \"" + name + "\"";
         } else if (unlisted && client.isIn(tenants.access().reserved())) {
             text =
-                    "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`.";
+                    "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list.";
         } else if (unlisted && tenants.revokes(client.identities())) {
             text =
                     "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant.";
         } else if (unlisted && !rules.isOpen(tenants.access())) {
             text =
-                    "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --identity`."
+                    "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list."
                             .formatted(
                                     rules.defaultTenantOpen()
                                             ? "the cluster is closed"

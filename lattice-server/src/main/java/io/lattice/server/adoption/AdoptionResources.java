@@ -45,7 +45,7 @@ public record AdoptionResources(
             }
             throw new SourceException(
                     SourceException.Remedy.NONE,
-                    "this cluster was restored or recovered from the one that followed etcd, so it must not follow that etcd (its incarnation is %s, and the original's was %s). Point the clients back to etcd."
+                    "this cluster was restored or recovered from the one that followed etcd, so it must not follow that etcd (its incarnation is %s, and the original's was %s). If no switch was made, point the clients back to etcd. After a switch, etcd lacks the later writes, so keep the clients here and leave etcd's alarm in place."
                             .formatted(incarnation, adoption.getLife()));
         }
     }

@@ -181,7 +181,7 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
             throws SourceException {
         if (SourceFence.count(status) > 0) {
             throw new SourceException(
-                    "etcd has the CORRUPT alarm. Resolve its cause and disarm it first: `etcdctl alarm list` shows it.");
+                    "etcd has the CORRUPT alarm. If an earlier `lattice adopt switch` has raised it, do not disarm it, because etcd would then accept writes beside the cluster that has replaced it. Otherwise repair etcd first.");
         }
         member.requireRoot();
         long quota = tenant.quota().storedBytes();

@@ -122,7 +122,7 @@ final class Translation {
                 case REFUSED -> {
                     if (kept.owner().isEmpty()) {
                         throw OptionException.of(
-                                "--%s=%s is not supported: %s. Remove the option."
+                                "--%s=%s is not supported: %s. Remove the option. If it found the other members, name them with --initial-cluster instead, or this member starts a separate, empty cluster."
                                         .formatted(name, options.text(name), option.meaning()));
                     }
                     notices.add(

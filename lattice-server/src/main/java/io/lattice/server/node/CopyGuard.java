@@ -97,7 +97,7 @@ final class CopyGuard {
                         .filter(this::isOriginal)
                         .findAny()
                         .map(original ->
-                                "waiting to start: this node's directories are a copy of those of node %s, which is still running. Stop one of the two"
+                                "waiting to start: this node's directories are a copy of those of node %s, which is still running. Stop this copy, and keep the running node, whose data may be newer"
                                         .formatted(original.getNodeId())));
     }
 

@@ -44,7 +44,7 @@ public final class ManagedNode {
         moveAside(paths.walDir());
         moveAside(paths.dataDir());
         LOG.warn(
-                "node {} was removed from the cluster: its former data is in {} and {}, and it waits to be added again. Add it with `lattice node add`, or stop it if it is no longer needed.",
+                "node {} was removed from the cluster: its former data is in {} and {}, and it waits to be added again. Add it with `etcdctl member add`, or stop it if it is no longer needed.",
                 config.cluster().nodeId(),
                 aside(paths.dataDir()),
                 aside(paths.walDir()));

@@ -72,7 +72,7 @@ public record SavedDocument(
         if (file.length > BYTES_MAX) {
             throw new BadObjectException(
                     path(),
-                    "is damaged: it unpacks to more than %d bytes. Put back an intact copy of this object. Or move it out of the backup location and run the command again, which then reads the previously saved version, if there is one."
+                    "is damaged: it unpacks to more than %d bytes. Put back an intact copy of this object. Or move it out of the backup location and run the command again, which then reads the previously saved version, if there is one. That version may lack later revocations and erasures, so check the access rules before clients connect."
                             .formatted(BYTES_MAX));
         }
         return new String(file, StandardCharsets.UTF_8);
