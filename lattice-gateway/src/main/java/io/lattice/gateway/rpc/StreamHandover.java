@@ -1,9 +1,12 @@
 package io.lattice.gateway.rpc;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /// Carries the state of a watch or keepalive stream from the service of a sick member to the router,
 /// as the cause of the status with which the service ends its part. The service must do that on the
@@ -33,6 +36,20 @@ public final class StreamHandover extends Exception {
     /// Returns the status that hands a stream over.
     public static Status status(List<? extends MessageLite> requests, String state) {
         return INTERRUPTED.withCause(new StreamHandover(requests, state));
+    }
+
+    /// Wraps the call that an interceptor passes to its service. While the interceptor holds a request back, a handover would
+    /// lack that request. The stream is then interrupted instead, and its client repeats the request.
+    public static <Q, A> ServerCall<Q, A> preventedWhile(
+            BooleanSupplier holdsRequest, ServerCall<Q, A> call) {
+        return new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void close(Status status, Metadata trailers) {
+                boolean incomplete =
+                        status.getCause() instanceof StreamHandover && holdsRequest.getAsBoolean();
+                super.close(incomplete ? INTERRUPTED : status, trailers);
+            }
+        };
     }
 
     /// Returns the requests that the next service gets before those of the client.

@@ -14,6 +14,7 @@ import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -31,6 +32,7 @@ import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// A gRPC interceptor that serves a request from the copy of an etcd only after that etcd has confirmed the copy's
 /// users. A user that etcd has deleted is therefore refused at once, although the copy learns of that later.
@@ -51,10 +53,12 @@ public final class FollowedUsers implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         Keyspace state = group.keyspace(Tenant.current().keyspace());
-        ServerCall.Listener<Q> service = next.startCall(call, headers);
-        return state.isFollowing() && !Admitted.isMaintenance()
-                ? new Listener<>(service, call, state)
-                : service;
+        if (!state.isFollowing() || Admitted.isMaintenance()) {
+            return next.startCall(call, headers);
+        }
+        AtomicBoolean waiting = new AtomicBoolean();
+        ServerCall<Q, A> guarded = StreamHandover.preventedWhile(waiting::get, call);
+        return new Listener<>(next.startCall(guarded, headers), call, state, waiting);
     }
 
     /// The frequent requests that the relay serves are left out, because it confirms the users in the same round trip.
@@ -83,18 +87,23 @@ public final class FollowedUsers implements ServerInterceptor {
         private final Executor loop = CallLoop.current();
         private final Caller caller = Credentials.current();
         private final ArrayDeque<Runnable> held = new ArrayDeque<>(0);
-        private boolean waiting;
+        private final AtomicBoolean waiting;
         private boolean over;
 
-        Listener(ServerCall.Listener<Q> service, ServerCall<Q, ?> call, Keyspace atStart) {
+        Listener(
+                ServerCall.Listener<Q> service,
+                ServerCall<Q, ?> call,
+                Keyspace atStart,
+                AtomicBoolean waiting) {
             super(service, Context.current());
             this.call = call;
             this.atStart = atStart;
+            this.waiting = waiting;
         }
 
         @Override
         public void onMessage(Q request) {
-            if (waiting) {
+            if (waiting.get()) {
                 held.add(() -> onMessage(request));
                 return;
             }
@@ -108,7 +117,7 @@ public final class FollowedUsers implements ServerInterceptor {
                 super.onMessage(request);
                 return;
             }
-            waiting = true;
+            waiting.set(true);
             relay.confirmUsers(
                     now.id(),
                     users,
@@ -138,10 +147,10 @@ public final class FollowedUsers implements ServerInterceptor {
         }
 
         private void resume(Q request) {
-            waiting = false;
+            waiting.set(false);
             try {
                 super.onMessage(request);
-                while (!waiting && !over && !held.isEmpty()) {
+                while (!waiting.get() && !over && !held.isEmpty()) {
                     held.remove().run();
                 }
             } catch (RuntimeException e) {
@@ -156,7 +165,7 @@ public final class FollowedUsers implements ServerInterceptor {
 
         @Override
         public void onHalfClose() {
-            if (waiting) {
+            if (waiting.get()) {
                 held.add(super::onHalfClose);
             } else {
                 super.onHalfClose();
