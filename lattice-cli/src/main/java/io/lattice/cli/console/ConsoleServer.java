@@ -148,7 +148,7 @@ final class ConsoleServer implements AutoCloseable {
                     HttpURLConnection.HTTP_ENTITY_TOO_LARGE,
                     "the request is larger than the console's limit of "
                             + BODY_BYTES_MAX
-                            + " bytes");
+                            + " bytes. Use etcdctl to write a value of this size.");
             return;
         }
         Lines lines = new Lines(exchange);

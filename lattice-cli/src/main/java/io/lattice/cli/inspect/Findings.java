@@ -320,7 +320,7 @@ final class Findings {
                     "LatticeManifestRefused",
                     "Node %s has refused the control plane's manifest, and uses an earlier one."
                             .formatted(node),
-                    "Its log names the errors.");
+                    "Its log names the errors. Correct the manifest at once. See docs/control-plane.md.");
         }
     }
 

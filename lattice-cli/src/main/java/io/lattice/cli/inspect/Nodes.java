@@ -281,7 +281,7 @@ public final class Nodes implements AutoCloseable {
         }
         for (String node : named.stream().map(MemberReport::getNode).sorted().toList()) {
             if (covered.add(node)) {
-                missing.add(node + ": its client URL is not known");
+                missing.add(node + ": its client URL is not known, so add it to --endpoints");
             }
         }
         if (clusterNodes > covered.size()) {

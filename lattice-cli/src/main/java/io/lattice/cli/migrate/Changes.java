@@ -98,7 +98,7 @@ final class Changes implements AutoCloseable {
                 ? cluster.failure(
                         Status.OUT_OF_RANGE.withDescription("it has been compacted"), null)
                 : new IOException(
-                        "the old cluster (--from) cancelled the watch for its changes: "
+                        "the old cluster (--from) cancelled the watch for its changes, so copying has stopped. Fix the cause, and run this command again. Cause: "
                                 + response.getCancelReason());
     }
 

@@ -89,7 +89,8 @@ public final class Resize implements AutoCloseable {
             if (seen.contains(url)) {
                 // Adding it again would undo a later shrink, whose nodes are about to be stopped.
                 throw new IOException(
-                        url + " was removed while this command ran, so it adds no more members");
+                        url
+                                + " was removed while this command ran, so it adds no more members. Someone else may be shrinking the cluster. Check which size it should have before you run the command again.");
             }
         }
         wanted.stream().filter(url -> !missing.contains(url)).forEach(seen::add);
@@ -154,7 +155,7 @@ public final class Resize implements AutoCloseable {
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
                 throw new IOException(
-                        "the resize has not finished after %d s. Its last state was: %s"
+                        "the resize has not finished after %d s. It continues if you run the command again. Its last state was: %s"
                                 .formatted(timeout.toSeconds(), reported));
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);

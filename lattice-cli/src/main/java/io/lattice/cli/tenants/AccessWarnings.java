@@ -53,7 +53,7 @@ final class AccessWarnings {
                                     .describeAccess(request)));
         } catch (EtcdException e) {
             err.println(
-                    "lattice: warning: the change was made, but the cluster's access rules could not be checked afterwards: "
+                    "lattice: warning: the change was made, but the cluster's access rules could not be checked afterwards. Run `lattice cluster access` to check them. Cause: "
                             + e.getMessage());
             return Optional.empty();
         }

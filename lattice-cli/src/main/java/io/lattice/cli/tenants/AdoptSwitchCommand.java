@@ -51,7 +51,7 @@ final class AdoptSwitchCommand extends AdminCommand {
         SwitchAttempt attempt = status.getAdoption().getAttempt();
         if (status.getState() != AdoptionStatus.State.SWITCHED) {
             throw new IOException(
-                    "the switch was aborted, and etcd still has the data: "
+                    "the switch was aborted, and etcd still has the data. Switch again when `lattice adopt status --tenant NAME` says that a switch is safe. Cause: "
                             + (attempt.getFailure().isEmpty()
                                     ? status.getProblem()
                                     : attempt.getFailure()));

@@ -61,7 +61,7 @@ final class BalanceCommand extends AdminCommand {
         }
         if (failed > 0) {
             throw new IOException(
-                    "%d of %d tenant moves failed. The warnings above give the reasons."
+                    "%d of %d tenant moves failed. The warnings above give the reasons. Fix them, and retry each move with `lattice tenant move NAME --to GROUP`."
                             .formatted(failed, plan.getMovesCount()));
         }
     }

@@ -188,7 +188,7 @@ final class TenantEraseCommand extends AdminCommand {
         }
         for (String group : response.getUncheckedGroupsList()) {
             err().printf(
-                            "lattice: warning: group %s does not respond, so it was not checked. If an earlier move to that group failed, it may still have a copy of the tenant's data.%n",
+                            "lattice: warning: group %s does not respond, so it was not checked. If an earlier move to that group failed, it may still have a copy of the tenant's data. To erase such a copy, run this command again once the group responds, and before you reuse the name.%n",
                             group);
         }
         AccessWarnings.ofUnconfirmed(cluster, err());

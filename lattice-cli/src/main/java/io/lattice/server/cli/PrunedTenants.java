@@ -85,7 +85,7 @@ record PrunedTenants(
 
     private void warn(@Nullable String reason) {
         err.printf(
-                "lattice: warning: cannot read or update the record of pruned tenants under %s, so a new tenant that reuses a pruned tenant's name would get its data: %s%n",
+                "lattice: warning: cannot read or update the record of pruned tenants under %s, so a new tenant that reuses a pruned tenant's name would get its data. Add new tenants with `lattice tenant create`, which checks for leftover data. Cause: %s%n",
                 PREFIX, reason);
     }
 }

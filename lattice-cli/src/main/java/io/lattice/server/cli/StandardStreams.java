@@ -13,7 +13,8 @@ import java.util.function.Supplier;
 /// the Java runtime print to them on any thread.
 final class StandardStreams {
     /// The start of the notice that takes the place of dropped lines.
-    static final String DROPPED = "the log output was too slow, and lines were dropped: ";
+    static final String DROPPED =
+            "the log output was too slow, and lines were dropped. The node keeps running. If it repeats, check the disk or the program that receives the log: ";
 
     private static final AtomicBoolean QUEUED = new AtomicBoolean();
 

@@ -125,7 +125,7 @@ final class BackupStatusCommand extends ClusterCommand {
                         case OK, EMPTY, ARRIVING -> "";
                         case FAILING -> HostedTenant.problem(tenant.getMark());
                         case NO_BASE ->
-                                "its newest revisions cannot be restored until the leader has written a full snapshot (a base)";
+                                "its newest revisions cannot be restored until the leader has written a full snapshot (a base). It does so automatically. Run `lattice backup now` to wait for it.";
                         case WAITING_FOR_UPGRADE ->
                                 "its backup starts only when all members run a version that supports backups. Finish the upgrade.";
                         case UNRECOGNIZED ->

@@ -191,7 +191,7 @@ final class DirectoryRestore {
             choice.skipped.forEach(absent::remove);
             if (!absent.isEmpty()) {
                 report.add(
-                        "these tenants are defined in the catalog, but the backup has no data for them: "
+                        "these tenants are defined in the catalog, but the backup has no data for them, which is normal if they had never stored anything: "
                                 + String.join(", ", absent));
             }
         }

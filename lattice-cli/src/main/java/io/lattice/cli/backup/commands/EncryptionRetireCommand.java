@@ -82,7 +82,7 @@ final class EncryptionRetireCommand implements Callable<Integer> {
         }
         if (!uses.unreadable().isEmpty()) {
             throw new IOException(
-                    "key %s was not removed, because an unreadable object of the backup may need it: %s"
+                    "key %s was not removed, because an unreadable object of the backup may need it. Keep the key until that object is readable or has been pruned. Cause: %s"
                             .formatted(id, uses.unreadable().getFirst()));
         }
     }

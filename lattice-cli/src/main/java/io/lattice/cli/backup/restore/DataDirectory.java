@@ -60,7 +60,7 @@ public final class DataDirectory {
     private static String folderOf(String group) throws IOException {
         if (group.isEmpty() || group.contains("/")) {
             throw new IOException(
-                    "the backup contains the invalid group name \"%s\", so it may be damaged"
+                    "the backup contains the invalid group name \"%s\", so it may be damaged. Try an earlier point with --at, and report a bug."
                             .formatted(group));
         }
         return group.equals(StandaloneManifest.GROUP)

@@ -95,7 +95,7 @@ public record DataOrigin(
                     : List.of();
         } catch (IOException e) {
             progress.warn(
-                    "cannot read from the backup's catalog which client certificates this tenant had: "
+                    "cannot read from the backup's catalog which client certificates this tenant had. The restore continues, but they cannot be compared, so make sure that the data goes to its former owner. Cause: "
                             + e.getMessage());
             return List.of();
         }

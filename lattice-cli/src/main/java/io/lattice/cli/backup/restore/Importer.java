@@ -132,7 +132,7 @@ public final class Importer {
                     : "it stays suspended until you run `lattice tenant resume %s`"
                             .formatted(tenant);
         } catch (IOException e) {
-            return "it serves clients unless it is suspended, which could not be checked: "
+            return "it serves clients unless it is suspended. Run `lattice tenant show NAME` to find out, because that could not be checked: "
                     + Sentences.clause(e.getMessage());
         }
     }

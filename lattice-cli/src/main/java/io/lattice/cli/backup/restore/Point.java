@@ -26,7 +26,7 @@ record Point(long sequence, long revision) {
         Matcher parts = FORM.matcher(text);
         if (!parts.matches()) {
             throw new IOException(
-                    "cannot continue the import into this tenant: its recorded position \"%s\" is not a position in a backup"
+                    "cannot continue the import into this tenant: its recorded position \"%s\" is not a position in a backup. Pass a tenant that has never been used to --into."
                             .formatted(text));
         }
         return new Point(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));

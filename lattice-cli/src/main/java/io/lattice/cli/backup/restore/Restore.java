@@ -283,7 +283,7 @@ public final class Restore {
         KeyspaceRestore.Loaded loaded = downloaded.loaded;
         if (loaded.counters().revision() != plan.base.revision()) {
             throw new IOException(
-                    "the backup object %s is inconsistent: it holds revision %d, which is not the revision in its name"
+                    "the backup object %s is inconsistent: it holds revision %d, which is not the revision in its name. Choose a point before that object was written, and report a bug."
                             .formatted(
                                     timeline.id().path(plan.base), loaded.counters().revision()));
         }

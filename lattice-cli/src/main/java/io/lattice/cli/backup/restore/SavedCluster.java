@@ -310,7 +310,7 @@ public record SavedCluster(
             history.readFor(nodes);
         } catch (IOException e) {
             LOG.warn(
-                    "some revisions of backup timeline {} cannot be read, so they are not compared with the nodes' data: {}",
+                    "some revisions of backup timeline {} cannot be read, so they are not compared with the nodes' data. Run `lattice backup verify` before you discard any data. Cause: {}",
                     saved.timeline.id(),
                     e.getMessage());
             return new SavedHistory(archive.store(), saved.timeline).describe();

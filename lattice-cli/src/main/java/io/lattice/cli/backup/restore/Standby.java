@@ -178,7 +178,7 @@ public final class Standby {
             }
         } catch (IOException e) {
             out.println(
-                    "lattice: warning: cannot check which client certificates the original cluster has revoked: "
+                    "lattice: warning: cannot check which client certificates the original cluster has revoked. The standby keeps following the backup. Check its certificates before you promote it. Cause: "
                             + e.getMessage());
         }
     }

@@ -328,7 +328,7 @@ public final class TenantArchive {
         if (line.isEmpty()) {
             throw new IOException(
                     all.isEmpty()
-                            ? "tenant %s has no data in the backup in %s"
+                            ? "tenant %s has no data in the backup in %s. Run `lattice backup list` to see what the backup has."
                                     .formatted(tenant, archive.location())
                             : "the backup of tenant %s has only timelines that were skipped or were written by another copy of the cluster, such as %s. To use one, pass its id with --timeline, or its incarnation with --life."
                                     .formatted(tenant, describe(all.getLast())));

@@ -121,7 +121,7 @@ public record Verification(List<String> problems, List<Timeline.Span> spans, Lis
         if (timeline.bases().isEmpty()) {
             return List.of(
                     timeline.id()
-                            + " has no base (full snapshot), so nothing in it can be restored");
+                            + " has no base (full snapshot), so nothing in it can be restored. If it is the tenant's current timeline, run `lattice backup now --base` to write one.");
         }
         List<String> missing = new ArrayList<>();
         long firstBase = timeline.bases().getFirst().sequence();

@@ -87,7 +87,7 @@ final class LaterDeletions {
     @Nullable String warning() {
         return skipped == 0
                 ? null
-                : "%d of the later revisions are neither in the cluster's history nor in the backup. If a key was created and deleted again in those revisions, the undo cannot know that, and restores the key."
+                : "%d of the later revisions are neither in the cluster's history nor in the backup. If a key was created and deleted again in those revisions, the undo cannot know that, and restores the key. Check the plan for keys that should stay deleted."
                         .formatted(skipped);
     }
 

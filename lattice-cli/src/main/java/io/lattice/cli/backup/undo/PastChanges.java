@@ -101,7 +101,8 @@ final class PastChanges implements Sequence<KeyValue> {
                 WatchResponse response = open.read(quietMs, TimeUnit.MILLISECONDS);
                 if (response == null) {
                     throw Status.UNAVAILABLE
-                            .withDescription("the watch that reads the history ended unexpectedly")
+                            .withDescription(
+                                    "the watch that reads the history ended unexpectedly; run `lattice status` to check the cluster")
                             .asException();
                 }
                 return response;
@@ -111,7 +112,8 @@ final class PastChanges implements Sequence<KeyValue> {
             }
         }
         throw Status.DEADLINE_EXCEEDED
-                .withDescription("the watch that reads the history does not respond")
+                .withDescription(
+                        "the watch that reads the history does not respond; run `lattice status` to check the cluster")
                 .asException();
     }
 

@@ -167,7 +167,7 @@ public final class Plan implements AutoCloseable {
                                 total(Verdict::isMiss) + total(Verdict.HEARTBEAT::equals)));
         if (!recreations.isComplete()) {
             out.println(
-                    "lattice: warning: some revisions were compacted while the undo ran. If a key was created and deleted again in those revisions, the undo could not know that, and has restored the key.");
+                    "lattice: warning: some revisions were compacted while the undo ran. If a key was created and deleted again in those revisions, the undo could not know that, and has restored the key. Check the restored keys for any that should stay deleted.");
         }
         return total(Verdict::isMiss) == 0;
     }

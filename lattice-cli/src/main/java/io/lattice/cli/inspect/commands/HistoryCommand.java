@@ -198,7 +198,7 @@ final class HistoryCommand extends InspectCommand {
     private void warnIfStale(ScanRevisions revisions) {
         if (revisions.getPossiblyStale()) {
             err().printf(
-                            "lattice: warning: this history is possibly stale. It was read from one node without the confirmation of a majority, and that node's data ends at revision %d.%n",
+                            "lattice: warning: this history is possibly stale. It was read from one node without the confirmation of a majority, and that node's data ends at revision %d. Run `lattice status` to check the cluster.%n",
                             revisions.getLatest());
         }
     }
