@@ -139,6 +139,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
                             + (status.getProblem().isEmpty()
                                     ? "the copy of etcd is not verified yet, and is waiting for "
                                             + status.getWaitingFor()
+                                            + ". Try again when `lattice adopt status` shows the copy as verified."
                                     : status.getProblem()));
         }
         if (!status.getSwitchable() && !request.getForce()) {

@@ -169,7 +169,7 @@ final class AdoptionJob implements Runnable {
                     "tenant {} {}: {}",
                     tenant.name(),
                     stopped
-                            ? "has stopped following etcd"
+                            ? "has stopped following etcd for good (`lattice adopt status` says how to start again)"
                             : "has a problem replicating from etcd, and will retry",
                     SourceException.punctuated(text));
         }

@@ -163,19 +163,21 @@ public final class AdoptionVerdict {
         }
         // A full etcd can be followed, and a switch is its cure.
         if (report.getAlarm().contains(AlarmType.CORRUPT.name())) {
-            return "etcd has the alarm " + report.getAlarm();
+            return "etcd has the alarm %s, so Lattice relays nothing to it. If a `lattice adopt switch` has raised the alarm, do not disarm it. Otherwise repair etcd"
+                    .formatted(report.getAlarm());
         }
         if (lag > PROBLEM_LAG_SECONDS) {
-            return "the copy is %s behind etcd"
+            return "the copy is %s behind etcd. Lattice keeps trying to catch up. If the lag does not shrink, check the load on both clusters and the network between them"
                     .formatted(Durations.format(Duration.ofSeconds(lag)));
         }
         if (!report.getCheckFailure().isEmpty()) {
-            return "the copy cannot be compared with etcd: " + report.getCheckFailure();
+            return "the copy cannot be compared with etcd: %s. Lattice keeps trying, and refuses a switch meanwhile"
+                    .formatted(report.getCheckFailure());
         }
         long grace = report.getGivingWay().isEmpty() ? OVERDUE_SECONDS : POSTPONED_SECONDS;
         return report.hasComparison() && now > comparison.getNextSecond() + grace
-                ? "the hashes of the copy and etcd have not been compared since "
-                        + Moments.format(comparison.getSecond())
+                ? "the hashes of the copy and etcd have not been compared since %s. Lattice keeps trying. If this persists, check etcd's load, and whether its database is close to its quota"
+                        .formatted(Moments.format(comparison.getSecond()))
                 : "";
     }
 

@@ -213,7 +213,7 @@ final class FollowSession {
         }
         if (writer.hasMissed(snapshot.compactRevision())) {
             LOG.warn(
-                    "etcd compacted changes before tenant {} had copied them. The copy continues from a snapshot, and its clients' watches are cancelled as compacted.",
+                    "etcd compacted changes before tenant {} had copied them. The copy continues from a snapshot, and its clients' watches are cancelled as compacted. No action is needed unless this repeats. If it does, make etcd keep more history.",
                     tenant.name());
             reporter.update(AdoptionReport.Builder::clearComparison);
         }

@@ -174,7 +174,7 @@ final class CatalogKeyspace {
         if (request.getSerializedSize() > CHANGE_BYTES_MAX) {
             throw Status.INVALID_ARGUMENT
                     .withDescription(
-                            "lattice: the change to the catalog is too large: it has %d bytes, and the limit is %d"
+                            "lattice: the change to the catalog is too large: it has %d bytes, and the limit is %d. Make the change in smaller steps. If it cannot be split, report a bug."
                                     .formatted(request.getSerializedSize(), CHANGE_BYTES_MAX))
                     .asRuntimeException();
         }

@@ -89,7 +89,7 @@ final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
             case ManifestDocuments.Outcome.Refused refused ->
                     throw Status.FAILED_PRECONDITION
                             .withDescription(
-                                    "lattice: the control plane's manifest is invalid: "
+                                    "lattice: the control plane's manifest is invalid. Correct it with `lattice cp apply`. The problem: "
                                             + refused.problems().getFirst())
                             .asRuntimeException();
         };
@@ -97,7 +97,9 @@ final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
 
     private static StatusRuntimeException unavailable(ControlPlaneException failure) {
         return Status.UNAVAILABLE
-                .withDescription("lattice: the control plane has failed: " + failure.getMessage())
+                .withDescription(
+                        "lattice: a request to the control plane has failed. Check the control plane with `lattice cp show`, and try again. The cause: "
+                                + failure.getMessage())
                 .withCause(failure)
                 .asRuntimeException();
     }

@@ -47,7 +47,9 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
         Consumer<CpAgent> giveUp =
                 agent -> {
                     throw new UncheckedIOException(
-                            new IOException("this node has no manifest: " + obstacle(agent)));
+                            new IOException(
+                                    "this node has no manifest. Check the control plane with `lattice cp show`, and try again. The cause: "
+                                            + obstacle(agent)));
                 };
         try (Manifests manifests = open(config, certificates, scratch, giveUp)) {
             return manifests.source().current();

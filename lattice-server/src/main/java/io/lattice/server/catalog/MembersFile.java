@@ -69,7 +69,9 @@ public record MembersFile(Path directory) {
             return index == null ? 0 : Long.parseLong(index.toString());
         } catch (NumberFormatException e) {
             throw new IOException(
-                    "%s: invalid entry %s=%s: expected a number".formatted(file, INDEX, index), e);
+                    "%s: invalid entry %s=%s: expected a number. Correct it, or delete the file to make the node use cluster.peers."
+                            .formatted(file, INDEX, index),
+                    e);
         }
     }
 

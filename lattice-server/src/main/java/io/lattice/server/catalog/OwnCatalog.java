@@ -375,8 +375,8 @@ public final class OwnCatalog implements FollowedCatalog {
         if (member.isPresent() || responding.getId().isEmpty()) {
             throw Status.UNAVAILABLE
                     .withDescription(
-                            "lattice: the node at an address of group g1 belongs to a different copy of this cluster, such as one from before or after a restore or a forced recovery; this node belongs to incarnation "
-                                    + own.getId())
+                            "lattice: the node at an address of group g1 belongs to a different copy of this cluster, such as one from before or after a restore or a forced recovery; this node belongs to incarnation %s. Check which cluster runs at the addresses of g1's members, and give each copy its own addresses."
+                                    .formatted(own.getId()))
                     .asRuntimeException();
         }
     }

@@ -162,7 +162,7 @@ public final class ConfigLoader {
                                 "cluster.peers has an even number of members, which tolerates no more failures than one member fewer. Use an odd number."),
                         notice(
                                 config.grpc().isOpenWithoutTls(),
-                                "the client port is open to the network without TLS"),
+                                "the client port is open to the network without TLS. Unless you trust that network, turn on TLS (see docs/security.md), or listen only on a loopback address."),
                         notice(
                                 config.cluster().clientUrls().stream()
                                         .anyMatch(url -> !config.grpc().speaks(url)),

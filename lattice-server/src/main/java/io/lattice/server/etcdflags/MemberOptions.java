@@ -166,7 +166,7 @@ final class MemberOptions {
         Map<String, MemberUrl> listed = listed();
         if (restored && !known.isEmpty() && !known.containsKey(name)) {
             throw OptionException.of(
-                    "--name %s is not one of the members that this data directory was restored for: %s"
+                    "--name %s is not one of the members that this data directory was restored for: %s. Pass the name that this member had in the restore."
                             .formatted(options.text("name"), String.join(", ", known.keySet())));
         }
         boolean fits = !restored && listed.containsKey(name);

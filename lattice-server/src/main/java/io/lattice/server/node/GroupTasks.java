@@ -53,7 +53,7 @@ final class GroupTasks {
         this.levels = new LevelRaiser(name, raft, config.admin().allowedLevel(), scheduler);
         this.leaseTicker =
                 new LeaseTicker(
-                        raft, scheduler, e -> ProcessHalt.halt("the lease expiry timer failed", e));
+                        raft, scheduler, e -> ProcessHalt.taskFailed("the lease expiry timer", e));
         this.spaceKeeper =
                 new SpaceKeeper(raft, new SpaceReclaimer(raft), residents, headers::memberId);
         this.corruptionCheck =
@@ -63,7 +63,7 @@ final class GroupTasks {
                         residents,
                         node.threads().fairScans(),
                         RaftMapping.corruptionCheck(config),
-                        e -> ProcessHalt.halt("the corruption check between members failed", e));
+                        e -> ProcessHalt.taskFailed("the corruption check between members", e));
         this.ready =
                 readiness
                         .ready()

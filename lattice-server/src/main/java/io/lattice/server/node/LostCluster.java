@@ -78,7 +78,8 @@ public final class LostCluster implements AutoCloseable {
                 reported = reason;
                 waiting.accept(
                         "waiting until a peer is the leader (the cluster still runs) or all peers report that they have no data (it is lost): "
-                                + reason);
+                                + reason
+                                + ". Make sure that all peers are running. If a majority has lost its data, see docs/lost-majority.md.");
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         }

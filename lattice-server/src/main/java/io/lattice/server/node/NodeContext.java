@@ -63,7 +63,7 @@ record NodeContext(
                 poll,
                 e -> {
                     if (!(e instanceof DamagedFileException)) {
-                        ProcessHalt.halt(name + " failed", e);
+                        ProcessHalt.taskFailed(name, e);
                     }
                 });
     }

@@ -37,7 +37,7 @@ public record OrchestratedRecovery(
             report.accept("nothing is changed, because this node has no data");
         } else if (own.getAsLong() != lostId) {
             report.accept(
-                    "nothing is changed, because this node has the data of cluster %016x"
+                    "nothing is changed, because this node has the data of cluster %016x, which is not the cluster to be recovered"
                             .formatted(own.getAsLong()));
         } else if (cluster.nodeId().equals(survivor)) {
             report.accept(

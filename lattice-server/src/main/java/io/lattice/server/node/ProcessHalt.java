@@ -28,11 +28,24 @@ public final class ProcessHalt {
     public static void whenMemoryRunsOut() {
         Thread.setDefaultUncaughtExceptionHandler((thread, e) -> {
             if (e instanceof OutOfMemoryError) {
-                halt("memory has run out", e);
+                halt(
+                        "memory has run out. Start the node again. If this repeats, check the limits on memory and threads of its machine or container, and limits.memory_bytes.",
+                        e);
             } else {
-                LOG.error("uncaught in {}", thread.getName(), e);
+                LOG.error(
+                        "uncaught in {}: an unexpected error has ended this thread. Report a bug with this log. Restart the node if it no longer works properly.",
+                        thread.getName(),
+                        e);
             }
         });
+    }
+
+    /// Halts the process because a task that the node cannot do without has failed.
+    static void taskFailed(String task, Throwable cause) {
+        halt(
+                "%s failed. Start the node again. If this repeats, check its disk, and report a bug with this log if the disk is healthy."
+                        .formatted(task),
+                cause);
     }
 
     /// Halts the process immediately, because continuing could lose acknowledged writes or make

@@ -171,7 +171,7 @@ public record TakenOverMember(LatticeConfig config, EtcdDirectory etcd, Path sto
             HostPort address = address(member);
             if (address == null) {
                 throw new IOException(
-                        "unsupported peer URL %s in etcd's member list: expected http://HOST:PORT or https://HOST:PORT"
+                        "unsupported peer URL %s in etcd's member list: expected http://HOST:PORT or https://HOST:PORT. Change it in etcd with `etcdctl member update` before you migrate."
                                 .formatted(member.getPeerUrls(0)));
             }
             if (!member.getNodeId().isEmpty()) {

@@ -331,7 +331,7 @@ public final class ClusterCatalog {
         } catch (RefusalException e) {
             throw Status.ABORTED
                     .withDescription(
-                            "lattice: group %s refused a change to tenant %s: %s"
+                            "lattice: group %s refused a change to tenant %s: %s. Check the tenant with `lattice tenant show`, and run the command again if it is still needed."
                                     .formatted(group, name, e.refusal().text()))
                     .withCause(e)
                     .asRuntimeException();

@@ -62,7 +62,7 @@ record ErasureBackup(
     private static List<String> warnings(KeyspaceState state) {
         return isBehind(state)
                 ? List.of(
-                        "the backup lacks the tenant's last changes: it ends at revision %d of %d"
+                        "the backup lacks the tenant's last changes: it ends at revision %d of %d, so the later changes cannot be restored after this erasure"
                                 .formatted(state.getBackupRevision(), state.getRevision()))
                 : List.of();
     }

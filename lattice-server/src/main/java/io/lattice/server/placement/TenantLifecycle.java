@@ -86,7 +86,7 @@ public final class TenantLifecycle {
         if (name.equals(defaultTenant) || name.equals(caller)) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "cannot suspend or erase tenant %s: administrators reach the cluster through it, and would be locked out"
+                    "cannot suspend or erase tenant %s: administrators reach the cluster through it, and would be locked out. The default tenant can never be suspended or erased. For any other tenant, connect through a different one."
                             .formatted(name));
         }
     }

@@ -114,7 +114,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
             return;
         }
         LOG.warn(
-                "objects of backup timeline {} are missing, truncated or archived, so the backup has a gap. It continues with a new full snapshot (base).",
+                "objects of backup timeline {} are missing, truncated or archived, so the backup has a gap. It continues with a new full snapshot (base). Find out what changed those objects, such as a lifecycle rule. `lattice backup list --from URL` shows what can still be restored.",
                 id);
         var _ =
                 Marks.change(
@@ -216,7 +216,7 @@ record Upkeep(ObjectStore store, HostedTenant tenant, NodeClock clock) {
         }
         if (hasOutlivedErasure(folder, own, before)) {
             LOG.warn(
-                    "the backup records tenant {} as erased, but this cluster has its data from before the erasure. Its backup continues in a new timeline.",
+                    "the backup records tenant {} as erased, but this cluster has its data from before the erasure. Its backup continues in a new timeline. Check whether this tenant should still exist. If it should, no action is needed.",
                     own.tenant());
             leave(before, !Marks.takesOver(before));
             return;
