@@ -124,7 +124,9 @@ public final class EtcdAgreement implements AutoCloseable {
                                 var _ = enter(formed);
                                 if (formed.stream().anyMatch(this::hasOtherData)) {
                                     LOG.warn(
-                                            "this member's keys, leases or permissions differ from those of the majority. The cluster continues with the majority's data.");
+                                            "this member's keys, leases or permissions differ from those of the majority. The cluster continues with the majority's data."
+                                                    + " This member fetches that data by"
+                                                    + " itself, so no action is needed.");
                                 }
                                 return Optional.of(new Settlement(null));
                             }

@@ -402,7 +402,8 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
         } catch (IOException e) {
             if (!copyFails) {
                 LOG.error(
-                        "cannot save the manifest to disk. If this node restarts while the control plane is unreachable, it will not have the current manifest.",
+                        "cannot save the manifest to disk. If this node restarts while the control plane is unreachable, it will not have the current manifest."
+                                + " The node keeps trying. Check its disk and its free space.",
                         e);
             }
             copyFails = true;

@@ -46,7 +46,10 @@ public record Tenant(
         return service.active()
                 ? null
                 : Status.PERMISSION_DENIED.withDescription(
-                        "lattice: the tenant \"" + name + "\" is not active");
+                        "lattice: the tenant \""
+                                + name
+                                + "\" is not active. If it was suspended, an administrator can run"
+                                + " `lattice tenant resume NAME`.");
     }
 
     /// Returns the failure of a call that no member of the tenant's Raft group has served. It is

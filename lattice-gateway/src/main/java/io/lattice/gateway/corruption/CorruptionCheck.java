@@ -296,7 +296,11 @@ public final class CorruptionCheck implements AutoCloseable {
                             @Override
                             public void failed(ProposalFailure failure) {
                                 LOG.warn(
-                                        "could not raise the CORRUPT alarm, and will retry at the next corruption check: {}",
+                                        "could not raise the CORRUPT alarm, and will retry at the next corruption check: {}"
+                                                + " (until then, writes may continue although"
+                                                + " the members' data differ: see"
+                                                + " LatticeMemberCorrupt in"
+                                                + " docs/troubleshooting.md)",
                                         failure);
                             }
                         });

@@ -194,7 +194,8 @@ public final class ListeningSocket implements AutoCloseable {
             }
         } catch (IOException e) {
             LOG.warn(
-                    "could not delete the socket file {}, which the next start will replace: {}",
+                    "could not delete the socket file {}, which the next start will replace: {}"
+                            + " (no action is needed)",
                     address,
                     e.toString());
         }

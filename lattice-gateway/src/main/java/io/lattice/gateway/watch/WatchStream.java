@@ -486,7 +486,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
                 Status.UNAVAILABLE.withDescription(
                         "lattice: the idle watch stream was closed because it had no watcher for "
                                 + TimeUnit.NANOSECONDS.toMillis(timeout)
-                                + " ms"));
+                                + " ms. Open a new stream when you need to watch again."));
     }
 
     /// Describes the stream's watchers. May be called from any thread.

@@ -298,7 +298,8 @@ class WatchLimitsTest {
                 assertThat(cancelled.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
                 assertThat(cancelled.end().getDescription())
                         .isEqualTo(
-                                "lattice: the idle watch stream was closed because it had no watcher for 1000 ms");
+                                "lattice: the idle watch stream was closed because it had no watcher for 1000 ms"
+                                        + ". Open a new stream when you need to watch again.");
                 assertThat(used.end()).isNull();
                 assertThat(before.end()).as("of a stream that looks again by the former").isNull();
             }

@@ -50,7 +50,9 @@ public final class LeakedRequests {
         AtomicInteger found = find();
         if (found != null && found.equals(leaked)) {
             LOG.warn(
-                    "{} has lost contact with the leader, and {} of the leader's requests never finished. It stops waiting for them, so that it can start an election.",
+                    "{} has lost contact with the leader, and {} of the leader's requests never finished. It stops waiting for them, so that it can start an election."
+                            + " No action is needed unless `lattice status` keeps showing no"
+                            + " leader.",
                     view.memberId(),
                     found.getAndSet(0));
         }

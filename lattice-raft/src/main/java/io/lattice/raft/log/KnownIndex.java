@@ -92,7 +92,8 @@ public final class KnownIndex implements AutoCloseable {
         } catch (IOException e) {
             // The log itself fails next, if the disk is broken.
             LOG.warn(
-                    "cannot write {}. The node continues, but may not detect damage at the end of its Raft log after a crash.",
+                    "cannot write {}. The node continues, but may not detect damage at the end of its Raft log after a crash."
+                            + " Check this node's disk and its free space.",
                     file,
                     e);
         } finally {

@@ -105,7 +105,9 @@ public final class UnsyncedMark {
             Files.writeString(file, "a sync has failed");
         } catch (IOException e) {
             LOG.error(
-                    "cannot record the failed fsync in {}. Writes that this node has acknowledged may be missing from its disk.",
+                    "cannot record the failed fsync in {}. Writes that this node has acknowledged may be missing from its disk."
+                            + " Before you start it again, see \"A disk that fails or hangs\" in"
+                            + " docs/troubleshooting.md.",
                     file,
                     e);
         }

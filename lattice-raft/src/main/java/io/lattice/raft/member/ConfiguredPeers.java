@@ -40,7 +40,8 @@ record ConfiguredPeers(List<PeerAddress> peers) {
             Optional<PeerAddress> address = address(RaftId.parse(founder).node());
             if (address.isEmpty()) {
                 LOG.warn(
-                        "{} is one of the group's initial members {}, but is no longer configured. The members are taken from the Raft log instead.",
+                        "{} is one of the group's initial members {}, but is no longer configured. The members are taken from the Raft log instead."
+                                + " No action is needed if that member was removed on purpose.",
                         founder,
                         founders);
                 return RaftGroup.valueOf(id);

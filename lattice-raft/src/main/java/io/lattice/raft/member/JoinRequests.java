@@ -124,7 +124,12 @@ final class JoinRequests {
         Long reported = newcomer.reportedNanos;
         if (reported == null || now - reported >= REPORT_NANOS) {
             newcomer.reportedNanos = now;
-            LOG.warn("{} cannot join the group: {}", newcomer.raftId, problem);
+            LOG.warn(
+                    "{} cannot join the group: {} (it keeps trying while it runs; check that this"
+                            + " node can reach it at that address, and that no other machine has"
+                            + " its configuration)",
+                    newcomer.raftId,
+                    problem);
         }
     }
 }

@@ -59,10 +59,19 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
             return (tls != null && dialsWithTls ? withTls(tls) : inPlainText())
                     .map(text -> new Reason(false, text));
         } catch (UnknownHostException e) {
-            return Optional.of(new Reason(true, "its host name cannot be resolved"));
+            return Optional.of(
+                    new Reason(
+                            true,
+                            "its host name cannot be resolved. This node keeps trying. If it"
+                                    + " persists, check the peer URL and DNS."));
         } catch (IOException e) {
             return Optional.of(
-                    new Reason(true, "it is down or unreachable (" + e.getMessage() + ")"));
+                    new Reason(
+                            true,
+                            "it is down or unreachable ("
+                                    + e.getMessage()
+                                    + "). This node keeps trying. Start that member, or check its"
+                                    + " peer URL and the network."));
         }
     }
 

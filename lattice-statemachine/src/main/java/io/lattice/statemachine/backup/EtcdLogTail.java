@@ -43,7 +43,9 @@ final class EtcdLogTail {
         if (tail.snapshot > applied.index()) {
             throw new IOException(
                     "the database ends at entry %d, but the log continues only after entry %d, as it does while a member installs a snapshot"
-                            .formatted(applied.index(), tail.snapshot));
+                            .formatted(applied.index(), tail.snapshot)
+                            + ". Run etcd again until this member has caught up, or replace the"
+                            + " member after the migration");
         }
         return tail;
     }
@@ -152,7 +154,9 @@ final class EtcdLogTail {
                     }
                 });
         if (next[0] <= toIndex) {
-            throw new IOException("the log has changed while it was read");
+            throw new IOException(
+                    "the log has changed while it was read. Make sure that etcd is stopped, and"
+                            + " try again");
         }
     }
 }

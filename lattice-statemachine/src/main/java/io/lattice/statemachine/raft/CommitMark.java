@@ -91,7 +91,8 @@ final class CommitMark implements AutoCloseable {
 
     private static void warn(Path file, IOException failure) {
         LOG.warn(
-                "cannot record the commit index in {}. If this node is killed and restarts, it may serve older data until there is a leader.",
+                "cannot record the commit index in {}. If this node is killed and restarts, it may serve older data until there is a leader."
+                        + " Check this node's disk and its free space.",
                 file,
                 failure);
     }

@@ -76,7 +76,9 @@ final class LiveStore {
             // The previous process did not finish installing this snapshot. The receiver's
             // verification may be long ago.
             LOG.warn(
-                    "{} ends before the checkpoint {}, and is replaced by it. Either its files were deleted, or the installation of a snapshot was interrupted.",
+                    "{} ends before the checkpoint {}, and is replaced by it. Either its files were deleted, or the installation of a snapshot was interrupted."
+                            + " The node catches up from there by itself. If files were"
+                            + " deleted, find out what did it.",
                     storage.database(),
                     newest.get().path().getFileName());
             opened.close();

@@ -108,7 +108,8 @@ final class StoreDamage {
             FileTrees.replace(marker, "");
         } catch (IOException e) {
             LOG.warn(
-                    "could not mark the store as damaged on disk. After a restart, this member will not know of the damage until it detects it again.",
+                    "could not mark the store as damaged on disk. After a restart, this member will not know of the damage until it detects it again."
+                            + " Check this node's disk and its free space.",
                     e);
         }
         return Instant.now();

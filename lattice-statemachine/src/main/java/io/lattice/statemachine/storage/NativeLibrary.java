@@ -56,7 +56,9 @@ final class NativeLibrary {
                             .formatted(
                                     notInstalled.getMessage(),
                                     System.getProperty("java.io.tmpdir"),
-                                    e.getMessage()),
+                                    e.getMessage())
+                            + ". Make that directory writable and free some space in it, or name"
+                            + " another with LATTICE_JAVA_OPTS=-Djava.io.tmpdir=DIR.",
                     e);
         }
     }

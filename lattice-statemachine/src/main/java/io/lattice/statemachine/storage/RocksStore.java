@@ -166,7 +166,11 @@ public final class RocksStore implements StoreReader, AutoCloseable {
         // A lock file that cannot even be opened is the disk's failure.
         if (found.contains("LOCK") && !found.contains("open a file for lock")) {
             return new StorageException(
-                    "the store in " + directory + " is in use by another process (" + found + ")",
+                    "the store in "
+                            + directory
+                            + " is in use by another process ("
+                            + found
+                            + "). Stop that process, or use another data directory.",
                     cause);
         }
         return new StorageException("cannot open the store in " + directory + ": " + found, cause);

@@ -66,7 +66,8 @@ final class StoreDirectory {
                             + " is not a Lattice store: its column families are "
                             + found
                             + ", expected "
-                            + expected);
+                            + expected
+                            + ". Check that this is the right data directory.");
         }
     }
 
