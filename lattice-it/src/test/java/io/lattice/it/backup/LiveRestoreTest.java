@@ -30,6 +30,7 @@ import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -278,6 +279,55 @@ class LiveRestoreTest {
 
         node.compact("copy", node.put("copy", "later", "v"));
         assertThat(node.get("copy", "k")).isEqualTo(node.get("acme", "k"));
+    }
+
+    @Test
+    @Tag("faults")
+    void aRevocationIsReportedAfterTheCatalogWasUnreadable() throws IOException {
+        BackedUpNode original = start("revoking");
+        BackedUpNode standby = start("listing");
+        original.run("tenant", "create", "shop", "--identity=stolen").orThrow();
+        standby.run("tenant", "create", "shop", "--identity=stolen").orThrow();
+        original.put("shop", "k", "one");
+        original.awaitSaved("shop");
+        List<String> follow =
+                standby.connected(
+                        "backup", "follow", "--from", folder("revoking"), "--tenant=shop");
+        run(follow, "--once").orThrow();
+        original.run("tenant", "set", "shop", "--identity=renewed").orThrow();
+        original.awaitSaved("_catalog");
+        original.cluster().takeDown(0);
+        invertBases(folder("revoking").resolve("_catalog"));
+
+        try (ServerProcess follower =
+                ServerProcess.start(
+                        "follow", follow, Map.of(), CLUSTERS.directory("revoking.log"))) {
+            Await.until(
+                    "the check has failed",
+                    LIMIT,
+                    () -> follower.logText().contains("cannot check which client certificates"),
+                    follower::logText);
+            invertBases(folder("revoking").resolve("_catalog"));
+            Await.until(
+                    "the revocation is reported",
+                    LIMIT,
+                    () -> follower.logText().contains("has revoked the client certificates stolen"),
+                    follower::logText);
+        }
+    }
+
+    /// Damages each base by inverting its last byte. A second call repairs them.
+    private static void invertBases(Path folder) throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            for (Path base : files.filter(file -> file.toString().contains("/base-")).toList()) {
+                try (var file = new RandomAccessFile(base.toFile(), "rw")) {
+                    file.seek(file.length() - 1);
+                    int last = file.read();
+                    file.seek(file.length() - 1);
+                    file.write(~last);
+                }
+            }
+        }
     }
 
     private static void recreate(BackedUpNode node, String tenant) {

@@ -166,11 +166,11 @@ public final class Standby {
             if (newest == null || newest.equals(comparedCatalog)) {
                 return;
             }
-            comparedCatalog = newest;
             RestoredCatalog catalog = archive.newestCatalog();
             Set<String> revoked =
                     new TreeSet<>(importer.document().getIdentities().getCertificatesList());
             revoked.retainAll(catalog == null ? Set.of() : catalog.revoked());
+            comparedCatalog = newest;
             if (!revoked.isEmpty()) {
                 out.printf(
                         "lattice: warning: the original cluster has revoked the client certificates %s, but the standby tenant %2$s still lists them. Change its certificates with `lattice tenant set %2$s --identity`.%n",
@@ -178,7 +178,7 @@ public final class Standby {
             }
         } catch (IOException e) {
             out.println(
-                    "lattice: warning: cannot check which client certificates the original cluster has revoked. The standby keeps following the backup. Check its certificates before you promote it. Cause: "
+                    "lattice: warning: cannot check which client certificates the original cluster has revoked. The standby keeps following the backup, and repeats the check. If it keeps failing, check the certificates yourself before you promote the standby. Cause: "
                             + e.getMessage());
         }
     }
