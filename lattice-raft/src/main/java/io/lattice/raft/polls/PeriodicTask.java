@@ -71,7 +71,15 @@ public final class PeriodicTask {
     /// @param name the subject of the log message
     public static PeriodicTask logged(
             ScheduledExecutorService scheduler, String name, Duration pause, Poll poll) {
-        return new PeriodicTask(scheduler, () -> pause, poll, e -> LOG.error("{} failed", name, e));
+        return new PeriodicTask(
+                scheduler,
+                () -> pause,
+                poll,
+                e ->
+                        LOG.error(
+                                "{} failed, and will run again. If this repeats, report a bug with this log.",
+                                name,
+                                e));
     }
 
     /// Returns a task whose poll may block. It has its own thread, which [#stop] interrupts.

@@ -80,6 +80,7 @@ public final class ProcessHalt {
         String reason = Throwables.getRootCause(cause).getMessage();
         String text =
                 reason == null || what.contains(reason) ? what : String.join(": ", what, reason);
-        return text.concat(FileFailures.advice(text, paths.dataDir(), paths.walDir()));
+        return "%s%s. Fix the cause, and start the node again. If you find no cause, report a bug with this log."
+                .formatted(text, FileFailures.advice(text, paths.dataDir(), paths.walDir()));
     }
 }
