@@ -129,7 +129,7 @@ public final class EtcdDirectory {
         }
         throw new IOException(
                 "etcd's cluster version is %s, but Lattice supports only versions up to 3.%d"
-                        .formatted(version, MINOR_VERSION_MAX)
+                                .formatted(version, MINOR_VERSION_MAX)
                         + ". Keep running etcd, or use a newer Lattice");
     }
 

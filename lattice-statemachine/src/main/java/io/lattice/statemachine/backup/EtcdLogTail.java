@@ -43,7 +43,7 @@ final class EtcdLogTail {
         if (tail.snapshot > applied.index()) {
             throw new IOException(
                     "the database ends at entry %d, but the log continues only after entry %d, as it does while a member installs a snapshot"
-                            .formatted(applied.index(), tail.snapshot)
+                                    .formatted(applied.index(), tail.snapshot)
                             + ". Run etcd again until this member has caught up, or replace the"
                             + " member after the migration");
         }

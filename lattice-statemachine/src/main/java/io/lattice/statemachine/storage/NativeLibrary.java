@@ -53,10 +53,10 @@ final class NativeLibrary {
         } catch (IOException e) {
             throw new StorageException(
                     "RocksDB's library can't be loaded (%s) or unpacked into %s: %s"
-                            .formatted(
-                                    notInstalled.getMessage(),
-                                    System.getProperty("java.io.tmpdir"),
-                                    e.getMessage())
+                                    .formatted(
+                                            notInstalled.getMessage(),
+                                            System.getProperty("java.io.tmpdir"),
+                                            e.getMessage())
                             + ". Make that directory writable and free some space in it, or name"
                             + " another with LATTICE_JAVA_OPTS=-Djava.io.tmpdir=DIR.",
                     e);
