@@ -16,7 +16,9 @@ public final class RevisionTimes {
             throws IOException, InterruptedException {
         DescribeHistoryResponse history = cluster.history(second);
         if (history.hasSetback()) {
-            throw new IOException(Moments.describe(history.getSetback()));
+            throw new IOException(
+                    Moments.describe(history.getSetback())
+                            + ". Choose another time, or give a revision number instead.");
         }
         if (history.getRevisionAt() == 0) {
             String reason =

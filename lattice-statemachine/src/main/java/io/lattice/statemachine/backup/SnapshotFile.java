@@ -111,7 +111,7 @@ public final class SnapshotFile implements AutoCloseable {
         byte[] found = sha256.digest();
         if (compare && !Arrays.equals(found, noted)) {
             throw new BoltException(
-                    "%s is damaged: its contents have the SHA-256 %s, but it ends with %s"
+                    "%s is damaged: its contents have the SHA-256 %s, but it ends with %s. Use another copy of the snapshot, or save a new one."
                             .formatted(
                                     path,
                                     HexFormat.of().formatHex(found),

@@ -126,5 +126,9 @@ final class BackupVerifyCommand implements Callable<Integer> {
                                 : String.join(
                                         " and ",
                                         found.spans().stream().map(Object::toString).toList()));
+        if (!found.problems().isEmpty()) {
+            err.println(
+                    "lattice: if the cluster still runs, make a new full backup with `lattice backup now --base`. That does not repair the damaged objects.");
+        }
     }
 }
