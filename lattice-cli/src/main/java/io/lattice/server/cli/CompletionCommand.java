@@ -1,8 +1,11 @@
 package io.lattice.server.cli;
 
+import java.util.Set;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /// Implements `lattice completion`.
@@ -15,10 +18,20 @@ import picocli.CommandLine.Spec;
 final class CompletionCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "SHELL",
+            description = "Either bash or zsh. The script is the same for both.")
+    private String shell = "bash";
+
     @Override
     public void run() {
-        spec.commandLine()
-                .getOut()
-                .println(AutoComplete.bash(spec.root().name(), spec.root().commandLine()));
+        if (!Set.of("bash", "zsh").contains(shell)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "invalid value \"%s\" for SHELL: expected bash or zsh".formatted(shell));
+        }
+        String script = AutoComplete.bash(spec.root().name(), spec.root().commandLine());
+        spec.commandLine().getOut().println(script.stripTrailing());
     }
 }

@@ -137,10 +137,12 @@ final class CommandRulesTest {
             textBlock =
                     """
                     statsu                      | unknown command "statsu". Did you mean "status"? See `lattice --help`.
+                    stauts                      | unknown command "stauts". Did you mean "status"? See `lattice --help`.
                     --endpoints a:1 tenant lisst | unknown command "lisst". Did you mean "list"? See `lattice tenant --help`.
                     zz --help                   | unknown command "zz". See `lattice --help`.
                     password=hunter2            | unknown command "password". See `lattice --help`.
                     status --endpoint a:1       | unknown option "--endpoint". Did you mean "--endpoints"? See `lattice status --help`.
+                    completion fish             | invalid value "fish" for SHELL: expected bash or zsh. See `lattice completion --help`.
                     status now                  | unexpected argument "now". See `lattice status --help`.
                     """)
     void aMistypedWordGetsTheNearestName(String line, String message) {

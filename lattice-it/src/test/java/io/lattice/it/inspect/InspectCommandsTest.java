@@ -466,7 +466,7 @@ class InspectCommandsTest {
         Path script =
                 Files.writeString(
                         CLUSTERS.directory("inspected").resolve("completion"),
-                        lattice("completion").orThrow().out());
+                        lattice("completion", "bash").orThrow().out());
         String complete =
                 ". \"$0\"; COMP_WORDS=(lattice du --de); COMP_CWORD=2; COMP_LINE='lattice du --de'; _complete_lattice; echo \"${COMPREPLY[@]}\"";
 

@@ -23,16 +23,24 @@ public final class NameDistance {
                 .orElse("");
     }
 
-    /// Returns the Levenshtein distance: how many characters must be inserted, deleted or replaced.
+    /// Returns how many characters must be inserted, deleted, replaced, or swapped with their neighbour.
     public static int between(String a, String b) {
         int[] previous = IntStream.rangeClosed(0, b.length()).toArray();
+        int[] beforePrevious = previous;
         for (int i = 1; i <= a.length(); i++) {
             int[] current = new int[b.length() + 1];
             current[0] = i;
             for (int j = 1; j <= b.length(); j++) {
                 int replaced = previous[j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
                 current[j] = Math.min(replaced, Math.min(previous[j], current[j - 1]) + 1);
+                if (i > 1
+                        && j > 1
+                        && a.charAt(i - 1) == b.charAt(j - 2)
+                        && a.charAt(i - 2) == b.charAt(j - 1)) {
+                    current[j] = Math.min(current[j], beforePrevious[j - 2] + 1);
+                }
             }
+            beforePrevious = previous;
             previous = current;
         }
         return previous[b.length()];
