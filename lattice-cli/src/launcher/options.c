@@ -15,7 +15,7 @@ static const char *const COLLECTORS[] = {
 };
 // Another collector would take this option of G1 as permission to spend half the time collecting.
 static const char *const G1_TUNING[] = {"-XX:GCTimeRatio=*"};
-static const char *const CACHE_OPTIONS[] = {"-XX:AOT*"};
+static const char *const CACHE_OPTIONS[] = {"-XX:AOT*", "-Xshare:*", "-XX:SharedArchiveFile=*"};
 
 // These commands may work through much data. The others end soon or mostly wait for a cluster, so the
 // optimizing compiler would take 40 % of their CPU time. They have their own class cache, because the

@@ -217,6 +217,15 @@ class LauncherTest {
                 .contains("-XX:AOTCache=", "-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
     }
 
+    /// Java refuses to start with both options.
+    @Test
+    void anOptionForClassSharingReplacesTheClassCache() throws Exception {
+        Files.createSymbolicLink(home("runtime"), JAVA);
+        write("lib/commands.aot", "");
+
+        assertThat(flags("-Xshare:off")).contains("-XX:+UseG1GC").doesNotContain("-XX:AOTCache=");
+    }
+
     @Test
     void aStartSaysHowToMendJarsOfAnotherTime() throws Exception {
         Files.createSymbolicLink(home("runtime"), JAVA);
