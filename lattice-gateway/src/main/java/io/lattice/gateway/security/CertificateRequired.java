@@ -18,7 +18,8 @@ public final class CertificateRequired implements ServerInterceptor {
     private static final Status MISSING =
             Status.UNAUTHENTICATED.withDescription(
                     "lattice: a client certificate is required, and none was presented in the TLS"
-                            + " handshake");
+                            + " handshake. Give the client a certificate from a CA that this node"
+                            + " trusts, because clients do not present any other.");
 
     private final boolean plainToo;
     private final FailedHandshakes refusals;

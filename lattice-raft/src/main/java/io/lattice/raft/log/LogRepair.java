@@ -201,7 +201,7 @@ public final class LogRepair {
         }
         if (scan.torn()) {
             LOG.warn(
-                    "{}: cutting off an incomplete write at byte {}, which a crash left behind. No action is needed.",
+                    "{}: cutting off an incomplete write at byte {}, which a crash can leave behind. After a crash, no action is needed. If this directory is a copy, check that the copy is complete.",
                     segment,
                     scan.end());
             try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {

@@ -146,7 +146,7 @@ public final class AgreedManifest implements ManifestSource {
                 && alone.voters().size() == 1
                 && members.voters().size() + members.listeners().size() > 1) {
             LOG.warn(
-                    "cluster.peers lists no other node, so this node would create a separate cluster if it lost its data. List all members in cluster.peers: {}.",
+                    "cluster.peers lists no other node, so this node would create a separate cluster if it lost its data. List all members in cluster.peers, or with their URLs in --initial-cluster: {}.",
                     members.members().stream()
                             .map(node -> node.nodeId() + "=" + node.raftAddress())
                             .collect(Collectors.joining(",")));
