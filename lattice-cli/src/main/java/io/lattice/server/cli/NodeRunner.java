@@ -1,12 +1,16 @@
 package io.lattice.server.cli;
 
+import com.google.common.base.Throwables;
 import io.lattice.gateway.audit.Sentences;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.node.JoinSettings;
 import io.lattice.server.observability.EtcdLog;
+import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -153,10 +157,22 @@ final class NodeRunner {
     private static String explain(Exception failure, LatticeConfig config, Program program) {
         LatticeConfig.Paths paths = config.paths();
         String description = describe(failure);
-        String advice =
-                FileFailures.advice(description, paths.dataDir(), paths.walDir())
-                        + JoinSettings.warning(config, program.isEtcd());
+        String advice = FileFailures.advice(description, paths.dataDir(), paths.walDir());
+        if (advice.isEmpty() && !hasOwnAdvice(failure)) {
+            advice =
+                    ". If you cannot fix the cause, `lattice recover` shows how to bring this node back. If you find no cause, such as a failing disk, report a bug with this log.";
+        }
+        advice += JoinSettings.warning(config, program.isEtcd());
         return advice.isEmpty() ? description : Sentences.clause(description) + advice;
+    }
+
+    /// The failures that a start expects say what to do. Those from inside the store do not, except
+    /// for a damaged file.
+    private static boolean hasOwnAdvice(Exception failure) {
+        List<Throwable> chain = Throwables.getCausalChain(failure);
+        return chain.stream().anyMatch(DamagedFileException.class::isInstance)
+                || (failure instanceof IOException
+                        && chain.stream().noneMatch(StorageException.class::isInstance));
     }
 
     /// Returns the messages of a failure and its causes, without repetitions.

@@ -9,6 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -171,6 +172,24 @@ class NodeRunnerTest {
 
     @Test
     void whatTheUserCanMendIsSaidInOneLine() throws Exception {
+        ILoggingEvent line =
+                errorOfStart(
+                        new IOException(
+                                "data is in use", new IllegalStateException("data is in use")));
+
+        assertThat(line.getFormattedMessage()).isEqualTo("node n1 can't start: data is in use");
+        assertThat(line.getThrowableProxy()).isNull();
+    }
+
+    @Test
+    void aFailureFromInsideTheStoreGetsAdvice() throws Exception {
+        IOException failure = new IOException(new StorageException("a record does not parse"));
+
+        assertThat(errorOfStart(failure).getFormattedMessage())
+                .contains("a record does not parse. If you cannot fix", "`lattice recover`");
+    }
+
+    private ILoggingEvent errorOfStart(IOException failure) throws Exception {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger(NodeRunner.class);
         log.start();
@@ -178,8 +197,7 @@ class NodeRunnerTest {
         NodeRunner refused =
                 new NodeRunner(
                         _ -> {
-                            throw new IOException(
-                                    "data is in use", new IllegalStateException("data is in use"));
+                            throw failure;
                         },
                         process);
 
@@ -189,14 +207,10 @@ class NodeRunnerTest {
             logger.detachAppender(log);
         }
 
-        assertThat(log.list)
+        return assertThat(log.list)
                 .filteredOn(line -> line.getLevel().equals(Level.ERROR))
                 .singleElement()
-                .satisfies(line -> {
-                    assertThat(line.getFormattedMessage())
-                            .isEqualTo("node n1 can't start: data is in use");
-                    assertThat(line.getThrowableProxy()).isNull();
-                });
+                .actual();
     }
 
     private Future<Integer> start(FakeNode node) throws InterruptedException {

@@ -108,7 +108,8 @@ public final class LongMessage {
 
         @Override
         public int read() {
-            throw new IllegalStateException("a long message can only be drained");
+            throw new IllegalStateException(
+                    "a large response was read byte by byte, so its call fails. Report this as a bug.");
         }
 
         @Override

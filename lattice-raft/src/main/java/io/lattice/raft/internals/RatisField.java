@@ -76,7 +76,9 @@ public final class RatisField<T> {
     /// @throws IllegalStateException if it is final, because the JVM may treat its value as constant
     public void set(Object of, T value) {
         if (Modifier.isFinal(field.getModifiers())) {
-            throw new IllegalStateException(field + " must not be overwritten");
+            throw new IllegalStateException(
+                    "in this version of Ratis, %s is final. Install an unmodified release of Lattice."
+                            .formatted(field));
         }
         try {
             field.set(of, value);

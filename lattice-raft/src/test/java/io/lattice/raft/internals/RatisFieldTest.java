@@ -32,7 +32,7 @@ class RatisFieldTest {
         var count = RatisField.of(Library.class, "count", AtomicLong.class);
 
         assertThatThrownBy(() -> count.set(new Library(), new AtomicLong()))
-                .hasMessageEndingWith("Library.count must not be overwritten");
+                .hasMessageContaining("Library.count is final");
     }
 
     @Test

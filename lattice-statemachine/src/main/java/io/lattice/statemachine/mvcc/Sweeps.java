@@ -52,7 +52,8 @@ public final class Sweeps {
             SweepList list = SweepList.parseFrom(stored);
             return new Sweeps(list.getSweepsList(), list.getStepped());
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException("the store is damaged: its sweeps do not parse", e);
+            throw new StorageException(
+                    "the store is damaged: its record of unfinished deletions does not parse", e);
         }
     }
 

@@ -137,7 +137,7 @@ public final class OfflineState {
         }
         if (entry.getIndex() > next) {
             throw new IllegalStateException(
-                    "the log continues with entry %d, but the state ends before entry %d"
+                    "the log continues with entry %d, but the state ends before entry %d. The data directory may be older than the log, or a log file is missing. Use another node's copy or a backup."
                             .formatted(entry.getIndex(), next));
         }
         LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
