@@ -154,6 +154,10 @@ public final class Main {
             message += ": " + FileFailures.reason(file);
         }
         err.println("lattice: " + (message == null ? failure.toString() : message));
+        if (failure instanceof IllegalStateException || failure instanceof NullPointerException) {
+            err.println(
+                    "lattice: this error is unexpected. Unless it names a cause, report a bug with the command and the output of `lattice version`.");
+        }
         return FAILED;
     }
 }

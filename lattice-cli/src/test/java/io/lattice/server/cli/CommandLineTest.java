@@ -34,6 +34,18 @@ class CommandLineTest {
     @TempDir Path directory;
 
     @Test
+    void onlyAnUnexpectedFailureAsksForABugReport() {
+        StringWriter expected = new StringWriter();
+        StringWriter unexpected = new StringWriter();
+
+        Main.failed(new PrintWriter(expected), new IOException("the disk is full"));
+        Main.failed(new PrintWriter(unexpected), new IllegalStateException("a key has no default"));
+
+        assertThat(expected).hasToString("lattice: the disk is full\n");
+        assertThat(unexpected.toString()).contains("a key has no default", "report a bug");
+    }
+
+    @Test
     void aDevelopmentNodeGetsAllGroupsOfARestore() throws IOException {
         List<String> restored = List.of("restored", "restored-g2.group", SeenNames.FILE);
         for (String name : restored) {

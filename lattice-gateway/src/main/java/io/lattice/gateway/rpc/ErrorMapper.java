@@ -116,7 +116,9 @@ public final class ErrorMapper {
                 LOG.error(
                         "a call failed unexpectedly. The client receives an internal error. Report a bug with this log and the output of `lattice version`.",
                         t);
-                yield Status.INTERNAL.withDescription("lattice: internal error: " + t);
+                yield Status.INTERNAL.withDescription(
+                        "lattice: internal error: %s. A write may have taken effect. Try another node, and report a bug with this node's log."
+                                .formatted(t));
             }
         };
     }

@@ -239,7 +239,8 @@ public final class WatchFrame {
         /// Moves to the piece that holds the next byte. Returns false at the end of the frame.
         private boolean advance() {
             if (packed) {
-                throw new IllegalStateException("a packed message can only be drained");
+                throw new IllegalStateException(
+                        "a watch response was read byte by byte, so its stream fails. Report this as a bug.");
             }
             while (current.available() == 0) {
                 if (piece == pieces.size()) {

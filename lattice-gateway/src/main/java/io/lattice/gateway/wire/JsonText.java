@@ -26,7 +26,8 @@ public final class JsonText {
         try {
             return printer.print(message);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("only an Any can't be printed", e);
+            throw new IllegalArgumentException(
+                    "the result cannot be printed as JSON. Report this as a bug.", e);
         }
     }
 }

@@ -93,7 +93,7 @@ final class SourceCluster implements AutoCloseable {
                                 .thenComparing(Survey::leads))
                 .orElseThrow(() ->
                         new SourceException(
-                                "etcd was restored, or the source's endpoints lead to another cluster: its cluster ID is %x, but the copy was made from cluster %x"
+                                "etcd was restored, or the source's endpoints lead to another cluster: its cluster ID is %x, but the copy was made from cluster %x. Correct the endpoints of the source. If etcd was restored, cancel the adoption and start it again"
                                         .formatted(usable.getFirst().clusterId(), clusterId)))
                 .member();
     }
