@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,41 +33,16 @@ class OlderImagesTest {
     @ValueSource(ints = {0, 3})
     void theMemberWithTheNewerDataStaysStoppedAndKeepsIt(int writesOfThePair) throws IOException {
         TestCluster cluster = CLUSTERS.plain("after-" + writesOfThePair, new LatticeKind(), 3);
-        put(cluster, "old", 1);
-        cluster.killAll();
-        for (int node : List.of(0, 1)) {
-            run("cp", "-a", directory(cluster, node), directory(cluster, node) + ".image");
-        }
-        cluster.startAll();
-        put(cluster, "newer", NEWER_WRITES);
-        long revision = cluster.client(INTACT).linearizableProbe().getHeader().getRevision();
-        cluster.terminate(INTACT);
-        cluster.killAll();
-        for (int node : List.of(0, 1)) {
-            TestCluster.deleteTree(Path.of(directory(cluster, node)));
-            run("mv", directory(cluster, node) + ".image", directory(cluster, node));
-            cluster.startNode(node);
-        }
-        cluster.awaitReady(0);
-        put(cluster, "other", writesOfThePair);
+        NewerData newer = putPairBack(cluster, writesOfThePair);
+        // With a lower term, the pair's leader would step down when the third member returns.
+        raiseTerm(cluster, newer.lastTerm());
 
         for (int start = 0; start < 2; start++) {
             cluster.startNode(INTACT);
-            assertThat(cluster.process(INTACT).awaitExit(LIMIT)).isNotZero();
-            assertThat(cluster.process(INTACT).logTail(20))
-                    .contains("has writes of group g1 that its leader lacks", "lattice recover");
+            assertStopsAsDiverged(cluster, INTACT);
         }
 
-        String advice =
-                Command.lattice(
-                                LIMIT,
-                                List.of(
-                                        "recover",
-                                        "--config",
-                                        cluster.node(INTACT).config().toString()))
-                        .orThrow()
-                        .out();
-        assertThat(advice).containsPattern("n3 +stopped .* " + revision + " ");
+        String advice = adviceOfIntactMember(cluster, newer);
         if (writesOfThePair == 0) {
             assertThat(advice)
                     .contains(
@@ -76,6 +52,80 @@ class OlderImagesTest {
         } else {
             assertThat(advice).contains("you have to choose one");
         }
+    }
+
+    @Test
+    void aMemberOnAnOlderImageDoesNotContinueItsWritesWithTheNewerOnes() throws IOException {
+        TestCluster cluster = CLUSTERS.plain("intact-leads", new LatticeKind(), 3);
+        NewerData newer = putPairBack(cluster, 3);
+        // Only the member with the newer data can now win an election.
+        cluster.kill(1);
+
+        cluster.startNode(INTACT);
+
+        assertStopsAsDiverged(cluster, 0);
+        cluster.terminate(INTACT);
+        assertThat(adviceOfIntactMember(cluster, newer))
+                .contains("Force group g1 from the copy on n3");
+    }
+
+    private record NewerData(long revision, long lastTerm) {}
+
+    /// Leaves the intact member stopped. The pair has then made its writes in the same term as the newer writes, and the
+    /// intact member's log ends in a later term.
+    private static NewerData putPairBack(TestCluster cluster, int writesOfThePair)
+            throws IOException {
+        put(cluster, "old", 1);
+        // This leaves room for split votes after each of the two starts.
+        long termOfWrites = term(cluster) + 4;
+        cluster.killAll();
+        for (int node : List.of(0, 1)) {
+            run("cp", "-a", directory(cluster, node), directory(cluster, node) + ".image");
+        }
+        cluster.startAll();
+        termOfWrites = raiseTerm(cluster, termOfWrites);
+        put(cluster, "newer", NEWER_WRITES);
+        raiseTerm(cluster, termOfWrites + 1);
+        long revision = cluster.client(INTACT).linearizableProbe().getHeader().getRevision();
+        cluster.terminate(INTACT);
+        NewerData newer = new NewerData(revision, term(cluster));
+        cluster.killAll();
+        for (int node : List.of(0, 1)) {
+            TestCluster.deleteTree(Path.of(directory(cluster, node)));
+            run("mv", directory(cluster, node) + ".image", directory(cluster, node));
+            cluster.startNode(node);
+        }
+        cluster.awaitReady(0);
+        cluster.awaitReady(1);
+        raiseTerm(cluster, termOfWrites);
+        put(cluster, "other", writesOfThePair);
+        return newer;
+    }
+
+    /// Moves the leadership between the first two members until the term is at least the given one, and returns the term.
+    private static long raiseTerm(TestCluster cluster, long least) {
+        while (term(cluster) < least) {
+            cluster.makeLeader(cluster.awaitLeader() == 0 ? 1 : 0);
+        }
+        return term(cluster);
+    }
+
+    private static long term(TestCluster cluster) {
+        return cluster.client(cluster.awaitLeader()).statusProbe().getRaftTerm();
+    }
+
+    private static void assertStopsAsDiverged(TestCluster cluster, int node) {
+        assertThat(cluster.process(node).awaitExit(LIMIT)).isNotZero();
+        assertThat(cluster.process(node).logText())
+                .contains("has writes of group g1 that its leader lacks", "lattice recover");
+    }
+
+    private static String adviceOfIntactMember(TestCluster cluster, NewerData newer) {
+        String config = cluster.node(INTACT).config().toString();
+        String advice =
+                Command.lattice(LIMIT, List.of("recover", "--config", config)).orThrow().out();
+        assertThat(advice).containsPattern("n3 +stopped .* " + newer.revision() + " ");
+        return advice;
     }
 
     private static String directory(TestCluster cluster, int node) {

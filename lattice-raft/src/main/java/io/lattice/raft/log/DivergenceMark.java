@@ -34,7 +34,7 @@ public record DivergenceMark(Path logFolder) {
 
     /// Says why the member does not run, and what to do.
     public String explanation(String group) {
-        return "this node has writes of group %s that its leader lacks, so the other members probably run on older copies of their disks. This node stays stopped and keeps its data. Run `lattice recover` here to choose which data to keep. If the others get their newest disks back instead, delete the file %s and start this node again"
+        return "this node has writes of group %s that its leader lacks, so some members, perhaps this one, were probably put back from older copies of their disks. This node stays stopped and keeps its data. Run `lattice recover` here to choose which data to keep. If only the others run on older copies, and they get their newest disks back instead, delete the file %s and start this node again"
                 .formatted(group, file());
     }
 }

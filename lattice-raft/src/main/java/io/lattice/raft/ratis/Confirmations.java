@@ -17,6 +17,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
 
 /// Passes a leader's AppendEntries requests to the Ratis server, and makes the responses
 /// acknowledge exactly what this node has stored. Stored means fsynced, except in the `ASYNC`
@@ -77,7 +78,15 @@ final class Confirmations {
             return heartbeat(request);
         }
         RaftLog log = server.getDivision(groupOf(request)).getRaftLog();
-        requireSameEntries(request, log);
+        TermIndex differing = differingEntry(request, log);
+        if (differing != null) {
+            diverged.accept(
+                    groupOf(request),
+                    "log entry %d of term %d differs between the leader and this node"
+                            .formatted(differing.getIndex(), differing.getTerm()));
+            // The process is ending. Without a response, no later request gets its turn meanwhile.
+            return new CompletableFuture<>();
+        }
         if (isDuplicate(request, log)) {
             return confirmDuplicate(request, log);
         }
@@ -91,13 +100,18 @@ final class Confirmations {
                 task -> Thread.ofVirtual().name("append-to-follow").start(task));
     }
 
+    /// Returns an entry that differs between the leader and this node, or null.
+    ///
     /// Raft takes two entries with the same term and index to be equal. They differ if a majority has forgotten a term, and
     /// has used its number again.
-    private void requireSameEntries(AppendEntriesRequestProto request, RaftLog log)
-            throws IOException {
+    private static @Nullable TermIndex differingEntry(
+            AppendEntriesRequestProto request, RaftLog log) throws IOException {
+        if (PreviousEntryChecksum.differs(request, log)) {
+            return TermIndex.valueOf(request.getPreviousLog());
+        }
         for (LogEntryProto sent : request.getEntriesList()) {
             if (sent.getIndex() >= log.getNextIndex()) {
-                return;
+                break;
             }
             LogEntryProto own = sent.hasStateMachineLogEntry() ? log.get(sent.getIndex()) : null;
             if (own != null
@@ -105,13 +119,10 @@ final class Confirmations {
                     && !own.getStateMachineLogEntry()
                             .getLogData()
                             .equals(sent.getStateMachineLogEntry().getLogData())) {
-                String evidence =
-                        "log entry %d of term %d differs between the leader and this node"
-                                .formatted(sent.getIndex(), sent.getTerm());
-                diverged.accept(groupOf(request), evidence);
-                throw new IOException(evidence);
+                return TermIndex.valueOf(sent);
             }
         }
+        return null;
     }
 
     private static RaftGroupId groupOf(AppendEntriesRequestProto request) {

@@ -112,6 +112,9 @@ final class PushingAppender extends LogAppenderBase {
     /// Whether the follower has just asked for a snapshot with which to repair its store.
     private boolean repairAsked;
 
+    /// Whether the next entries continue those that were sent last. If not, they get a [PreviousEntryChecksum].
+    private boolean continuing;
+
     /// Requests with a smaller call id were sent before the next index was last corrected.
     private long firstCurrentCall;
 
@@ -241,7 +244,8 @@ final class PushingAppender extends LogAppenderBase {
             }
             LogEntryProto entry = LogReader.cached(getRaftLog(), next);
             TermIndex previous = getPrevious(next);
-            return entry != null
+            return continuing
+                    && entry != null
                     && previous != null
                     && entry.hasStateMachineLogEntry()
                     && entry.getSerializedSize() <= AT_ONCE_BYTES_MAX
@@ -346,6 +350,7 @@ final class PushingAppender extends LogAppenderBase {
     private void continueAt(long index) {
         getFollower().setNextIndex(index);
         firstCurrentCall = callId.get();
+        continuing = false;
     }
 
     private void handleInstalledSnapshot() throws InterruptedException {
@@ -490,10 +495,14 @@ final class PushingAppender extends LogAppenderBase {
                 getLeaderState()
                         .newAppendEntriesRequestProto(
                                 info, batch, previous, callId.getAndIncrement());
+        if (!continuing && !batch.isEmpty()) {
+            request = PreviousEntryChecksum.add(request, getRaftLog());
+        }
         if (!isRunning()) {
             return false;
         }
         if (!batch.isEmpty()) {
+            continuing = true;
             info.increaseNextIndex(batch.getLast().getIndex() + 1);
         }
         metrics.onRequestCreate(batch.isEmpty());
