@@ -499,6 +499,28 @@
       </build>
     </profile>
     <profile>
+      <!-- Eclipse and its language server see only the sources of the module ratis, and not the classes that its build adds. -->
+      <id>eclipse</id>
+      <activation>
+        <property>
+          <name>m2e.version</name>
+        </property>
+        <!-- This is false where a module is read as a dependency. Its path would be invalid there. -->
+        <file>
+          <exists>${basedir}/../ratis/patches.txt</exists>
+        </file>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.lattice</groupId>
+          <artifactId>lattice-ratis-built</artifactId>
+          <version>${project.version}</version>
+          <scope>system</scope>
+          <systemPath>${project.basedir}/../ratis/target/lattice-ratis-${project.version}.jar</systemPath>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- Error Prone and NullAway as errors, for all hand-written code but tests; -Dquick leaves them out. -->
       <id>analysis</id>
       <activation>

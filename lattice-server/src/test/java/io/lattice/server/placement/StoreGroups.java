@@ -100,8 +100,7 @@ final class StoreGroups implements GroupCalls {
         if (!stores.containsKey(group)) {
             throw LossyNetwork.silence(group);
         }
-        return response(
-                method,
+        Message answer =
                 switch (request) {
                     case StepRequest step ->
                             network.carry(
@@ -109,7 +108,8 @@ final class StoreGroups implements GroupCalls {
                     case DescribeGroupRequest asked ->
                             network.carry(group, "Describe", () -> groupState(asked));
                     default -> throw new AssertionError("unexpected call of " + method);
-                });
+                };
+        return response(method, answer);
     }
 
     @Override

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.gateway.json;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.gateway.watch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.gateway.wire;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.it.watch;
-
-import org.jspecify.annotations.NullMarked;

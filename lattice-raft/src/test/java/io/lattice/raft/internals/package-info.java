@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.internals;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.leader;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.log;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.member;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.peer;
-
-import org.jspecify.annotations.NullMarked;

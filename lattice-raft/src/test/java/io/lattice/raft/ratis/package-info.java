@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.ratis;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.read;
-
-import org.jspecify.annotations.NullMarked;

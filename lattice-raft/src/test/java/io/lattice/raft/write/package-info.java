@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.raft.write;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.statemachine.backup;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.statemachine.bbolt;
-
-import org.jspecify.annotations.NullMarked;

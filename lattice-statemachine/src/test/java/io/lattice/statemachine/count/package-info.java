@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.statemachine.count;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,2 +1,0 @@
-/// Tests of moves between stores.
-package io.lattice.statemachine.move;

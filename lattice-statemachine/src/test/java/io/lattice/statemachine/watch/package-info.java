@@ -1,4 +1,0 @@
-@NullMarked
-package io.lattice.statemachine.watch;
-
-import org.jspecify.annotations.NullMarked;
