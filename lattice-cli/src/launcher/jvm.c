@@ -92,7 +92,8 @@ int run_java(const char *java_home, struct words options, struct words arguments
     void *library = dlopen(format("%s/lib/server/libjvm.so", java_home), RTLD_NOW | RTLD_GLOBAL);
     void *create = library == NULL ? NULL : dlsym(library, "JNI_CreateJavaVM");
     if (create == NULL) {
-        fail("cannot load the Java runtime: %s", dlerror());
+        fail("cannot load the Java runtime: %s. Install the release for this machine again.",
+             dlerror());
     }
     // jcmd and crash reports show the first. The second tells the JVM that it does not run on the
     // process's first thread, whose stack it cannot guard reliably.
@@ -106,7 +107,8 @@ int run_java(const char *java_home, struct words options, struct words arguments
     pthread_t thread;
     int error = pthread_create(&thread, &attributes, run_main_thread, &launch);
     if (error != 0) {
-        fail("cannot start a thread: %s", strerror(error));
+        fail("cannot start a thread: %s. Check the limits on processes and memory.",
+             strerror(error));
     }
     pthread_join(thread, NULL);
     return launch.status;

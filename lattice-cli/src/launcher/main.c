@@ -33,7 +33,7 @@ static void hand_over_to_etcd(const char *home, char **argv) {
     const char *etcd = format("%s/libexec/etcd", home);
     if (exists(etcd)) {
         execv(etcd, argv);
-        fail("cannot run %s: %s", etcd, strerror(errno));
+        fail("cannot run %s: %s. Check that this user may execute it.", etcd, strerror(errno));
     }
 }
 
@@ -75,7 +75,7 @@ int main(int argc, char **argv) {
     const char *started = (const char *)getauxval(AT_EXECFN);
     const char *program = realpath(exists("/proc/self/exe") ? "/proc/self/exe" : started, NULL);
     if (program == NULL || argc == 0) {
-        fail("cannot find the program's own file, %s", started);
+        fail("cannot find the program's own file, %s. Start it by its full path.", started);
     }
     const char *home = find_installation(program);
     const char *command = argc > 1 ? argv[1] : "";

@@ -91,7 +91,7 @@ static void append_translated(struct words *options, struct words written, bool 
         bool value_follows = starts_with(option, "--") && strchr(option, '=') == NULL &&
                              i + 1 < written.count && written.items[i + 1][0] != '-';
         if (matches_any(option, COMMAND_OPTIONS, COUNT(COMMAND_OPTIONS))) {
-            warn("the Java option %s has no effect", option);
+            warn("the Java option %s has no effect, so remove it", option);
         } else if (value_follows) {
             append(options, format("%s=%s", option, written.items[++i]));
         } else if (with_collector || !(matches_any(option, COLLECTORS, COUNT(COLLECTORS)) ||

@@ -422,7 +422,8 @@ public final class RaftHost implements AutoCloseable {
     /// Must precede any use of the group's files.
     private void reserve(GroupSettings group) {
         if (!reserved.add(group.id())) {
-            throw new IllegalStateException("group " + group.name() + " is open already");
+            throw new IllegalStateException(
+                    "internal error: group " + group.name() + " is open already");
         }
     }
 
@@ -510,7 +511,8 @@ public final class RaftHost implements AutoCloseable {
         } catch (TimeoutException e) {
             LOG.info("stopping with leaderships that were not handed over within {}", patience);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a hand-over never fails", e);
+            throw new IllegalStateException(
+                    "internal error: the transfer of the leadership failed unexpectedly", e);
         }
     }
 

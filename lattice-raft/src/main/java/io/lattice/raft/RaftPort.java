@@ -94,7 +94,7 @@ final class RaftPort {
             socket.bind(address);
         } catch (IOException e) {
             throw new IOException(
-                    "cannot listen on the Raft port %s: %s"
+                    "cannot listen on the Raft port %s: %s. Check that the address belongs to this machine, and that no other process uses the port"
                             .formatted(
                                     HostAndPort.fromParts(
                                             address.getHostString(), address.getPort()),

@@ -84,7 +84,7 @@ public final class LoadSampler {
         } catch (TimeoutException e) {
             LOG.debug("a node is slow to report its load", e);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("asking a node has failed", e);
+            throw new IllegalStateException("internal error: asking a node has failed", e);
         }
     }
 

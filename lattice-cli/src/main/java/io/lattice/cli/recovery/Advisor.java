@@ -151,7 +151,7 @@ record Advisor(
         for (SurveyedGroup other : groups) {
             if (!replaced.contains(other) && !other.outlasts(emptied)) {
                 say(
-                        "\"%s\" would cost group %s its majority. See \"Nodes in several groups\" in docs/recover.md.",
+                        "\"%s\" is not offered, because it would cost group %s its majority. See \"Nodes in several groups\" in docs/recover.md.",
                         choice.getTitle(), other.name());
                 return;
             }

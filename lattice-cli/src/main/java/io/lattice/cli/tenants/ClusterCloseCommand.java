@@ -79,7 +79,7 @@ final class ClusterCloseCommand extends AdminCommand {
         }
         for (String node : cutOff.getSilentNodesList()) {
             err().printf(
-                            "lattice: warning: node %s did not report its connected clients, so closing the cluster may cut off more clients than are listed here%n",
+                            "lattice: warning: node %s did not report its connected clients, so closing the cluster may cut off more clients than are listed here. The cluster is not closed yet.%n",
                             node);
         }
         err().println(

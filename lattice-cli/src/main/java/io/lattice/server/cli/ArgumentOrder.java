@@ -26,7 +26,7 @@ final class ArgumentOrder {
 
     /// Returns the arguments with the names of the command and its parents first. `help A B` becomes `A B --help`.
     static List<String> commandFirst(Subcommand lattice, List<String> arguments) {
-        if (arguments.size() > 2 && arguments.getFirst().equals("help")) {
+        if (asksForHelpByName(lattice, arguments)) {
             return Stream.concat(arguments.stream().skip(1), Stream.of("--help")).toList();
         }
         List<String> ordered = new ArrayList<>(arguments);
@@ -40,6 +40,15 @@ final class ArgumentOrder {
             command = command.child(ordered.get(depth)).orElse(null);
         }
         return ordered;
+    }
+
+    /// The command `help` itself knows only the first level of names, and suggests none for a mistyped one.
+    private static boolean asksForHelpByName(Subcommand lattice, List<String> arguments) {
+        if (arguments.size() < 2 || !arguments.getFirst().equals("help")) {
+            return false;
+        }
+        String name = arguments.get(1);
+        return arguments.size() > 2 || (!name.startsWith("-") && lattice.child(name).isEmpty());
     }
 
     private static int skipOptions(List<String> arguments, int from) {

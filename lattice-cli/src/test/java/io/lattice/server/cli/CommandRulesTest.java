@@ -138,6 +138,7 @@ final class CommandRulesTest {
                     """
                     statsu                      | unknown command "statsu". Did you mean "status"? See `lattice --help`.
                     stauts                      | unknown command "stauts". Did you mean "status"? See `lattice --help`.
+                    help stauts                 | unknown command "stauts". Did you mean "status"? See `lattice --help`.
                     --endpoints a:1 tenant lisst | unknown command "lisst". Did you mean "list"? See `lattice tenant --help`.
                     zz --help                   | unknown command "zz". See `lattice --help`.
                     password=hunter2            | unknown command "password". See `lattice --help`.

@@ -403,7 +403,7 @@ public final class CpAgent implements ManifestSource, AutoCloseable {
             if (!copyFails) {
                 LOG.error(
                         "cannot save the manifest to disk. If this node restarts while the control plane is unreachable, it will not have the current manifest."
-                                + " The node keeps trying. Check its disk and its free space.",
+                                + " The node keeps trying. Fix the cause below, which is usually a full or failing disk.",
                         e);
             }
             copyFails = true;

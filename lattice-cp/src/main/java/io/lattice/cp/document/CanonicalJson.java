@@ -39,7 +39,9 @@ final class CanonicalJson {
             case Long number -> new JsonPrimitive(number);
             case Boolean bool -> new JsonPrimitive(bool);
             case String text -> new JsonPrimitive(text);
-            default -> throw new IllegalStateException("documents have no value like " + value);
+            default ->
+                    throw new IllegalStateException(
+                            "internal error: documents have no value like " + value);
         };
     }
 }

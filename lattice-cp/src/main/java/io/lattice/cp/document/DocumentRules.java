@@ -229,7 +229,10 @@ final class DocumentRules {
         groupName(key, "moveTo", tenant.getMoveTo());
         range(key, "moveEpoch", tenant.getMoveEpoch(), tenant.getSince() + 1, Long.MAX_VALUE);
         if (tenant.getMoveTo().equals(tenant.getGroup())) {
-            add(key, "moveTo", "the tenant cannot move to the group that it is already in");
+            add(
+                    key,
+                    "moveTo",
+                    "the tenant cannot move to the group that it is already in. Remove moveTo and moveEpoch, and move tenants with `lattice tenant move`");
         }
     }
 

@@ -247,7 +247,8 @@ final class JsonDocument {
             case LONG -> number(path);
             case ENUM -> constant(field.getEnumType(), path);
             case INT, FLOAT, DOUBLE, BYTE_STRING, MESSAGE ->
-                    throw new IllegalStateException("documents have no field like " + field);
+                    throw new IllegalStateException(
+                            "internal error: documents have no field like " + field);
         };
     }
 
@@ -324,7 +325,8 @@ final class JsonDocument {
             case BEGIN_ARRAY -> skipped("[…]");
             case END_DOCUMENT -> "(none)";
             case NAME, END_OBJECT, END_ARRAY ->
-                    throw new IllegalStateException("no value at " + reader.getPath());
+                    throw new IllegalStateException(
+                            "internal error: no value at " + reader.getPath());
         };
     }
 

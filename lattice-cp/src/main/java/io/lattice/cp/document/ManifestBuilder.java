@@ -135,7 +135,8 @@ final class ManifestBuilder {
             case SYNC -> Manifest.Durability.SYNC;
             case ASYNC -> Manifest.Durability.ASYNC;
             case UNRECOGNIZED ->
-                    throw new IllegalArgumentException("unchecked durability " + given);
+                    throw new IllegalArgumentException(
+                            "internal error: unchecked durability " + given);
         };
     }
 

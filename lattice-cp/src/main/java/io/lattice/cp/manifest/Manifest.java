@@ -48,7 +48,9 @@ public record Manifest(
             }
         }
         if (tenants.values().stream().map(Tenant::keyspace).distinct().count() < tenants.size()) {
-            throw new IllegalArgumentException("two tenants have the same keyspace: " + tenants);
+            throw new IllegalArgumentException(
+                    "two tenants have the same keyspace, which is a bug in Lattice. Report it with this list of tenants: "
+                            + tenants);
         }
         Map<String, String> named = new HashMap<>();
         tenants.forEach((name, tenant) ->

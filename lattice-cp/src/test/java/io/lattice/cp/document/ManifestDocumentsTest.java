@@ -305,7 +305,7 @@ class ManifestDocumentsTest {
 
         assertThat(problems)
                 .containsExactly(
-                        "/clustor/v1/tenants/a: moveTo: the tenant cannot move to the group that it is already in",
+                        "/clustor/v1/tenants/a: moveTo: the tenant cannot move to the group that it is already in. Remove moveTo and moveEpoch, and move tenants with `lattice tenant move`",
                         "/clustor/v1/tenants/b: since: invalid value 4: expected 0 to 3",
                         "/clustor/v1/tenants/b: moveTo: unknown group \"g9\": expected one of g1");
     }

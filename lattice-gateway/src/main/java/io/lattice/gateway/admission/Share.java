@@ -93,7 +93,7 @@ public final class Share {
                         : "its share of the node's limit of %d (set by %s)"
                                 .formatted(pool.bound().value(), pool.bound().key());
         return Status.RESOURCE_EXHAUSTED.withDescription(
-                "lattice: too many requests: the tenant would have %d %s, which exceeds %s"
+                "lattice: too many requests: the tenant would have %d %s, which exceeds %s. Try again when the tenant uses fewer, or raise that limit."
                         .formatted(wanted, pool.limit().unit(), limit));
     }
 }

@@ -3,6 +3,7 @@ package io.lattice.gateway.http;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.lattice.gateway.admission.TenantAdmission;
+import io.lattice.gateway.security.CertificateRequired;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -42,9 +43,7 @@ record Endpoints(
             HttpReply.text(HttpResponseStatus.NOT_FOUND, "404 page not found\n");
     private static final Set<String> PAGES = Set.of("/metrics", "/version");
     private static final HttpReply UNCERTIFIED =
-            HttpReply.text(
-                    HttpResponseStatus.UNAUTHORIZED,
-                    "lattice: a client certificate is required, and none was presented in the TLS handshake\n");
+            HttpReply.text(HttpResponseStatus.UNAUTHORIZED, CertificateRequired.MESSAGE + "\n");
     private static final HttpReply FORBIDDEN =
             HttpReply.text(
                     HttpResponseStatus.FORBIDDEN,

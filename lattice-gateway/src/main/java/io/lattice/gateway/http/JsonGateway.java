@@ -82,7 +82,8 @@ final class JsonGateway {
     private static List<String> paths(
             io.grpc.ServiceDescriptor service, MethodDescriptor<?, ?> method) {
         if (!(service.getSchemaDescriptor() instanceof ProtoServiceDescriptorSupplier schema)) {
-            throw new IllegalArgumentException("without wire definitions: " + service.getName());
+            throw new IllegalArgumentException(
+                    "internal error: without wire definitions: " + service.getName());
         }
         ServiceDescriptor definition = schema.getServiceDescriptor();
         Descriptors.MethodDescriptor defined =

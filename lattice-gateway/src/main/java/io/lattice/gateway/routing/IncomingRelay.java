@@ -261,7 +261,7 @@ final class IncomingRelay<Q, A> extends ServerCall<Q, A> {
             close(
                     (again ? Status.UNAVAILABLE : Status.RESOURCE_EXHAUSTED)
                             .withDescription(
-                                    "lattice: the client has not read its response in time"),
+                                    "lattice: the client has not read its response in time, so the call was ended. Read responses faster, or ask for less at once."),
                     new Metadata());
         }
     }

@@ -18,7 +18,8 @@ public final class CallLoop {
     /// when the server has a direct executor. gRPC does not expose that loop, but Netty tracks it.
     public static EventExecutor current() {
         return Objects.requireNonNull(
-                ThreadExecutorMap.currentExecutor(), "a call came outside of an event loop");
+                ThreadExecutorMap.currentExecutor(),
+                "internal error: a call came outside of an event loop");
     }
 
     /// Returns an executor for the loop of the call that is starting on this thread. A task that is

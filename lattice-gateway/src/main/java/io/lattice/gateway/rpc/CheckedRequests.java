@@ -114,7 +114,8 @@ public final class CheckedRequests {
         Requests(MethodDescriptor.Marshaller<Q> plain, int messageBytesMax, String unreadable) {
             if (!(plain instanceof PrototypeMarshaller<Q> known
                     && known.getMessagePrototype() instanceof Message message)) {
-                throw new IllegalArgumentException("not a method of protobuf messages: " + plain);
+                throw new IllegalArgumentException(
+                        "internal error: not a method of protobuf messages: " + plain);
             }
             this.plain = plain;
             this.prototype = message;

@@ -83,7 +83,9 @@ public final class ErrorMapper {
                                         + " confirmed the manifest for "
                                         + age.toSeconds()
                                         + " s, so it is "
-                                        + state)
+                                        + state
+                                        + ". Try another node, and check that this one reaches"
+                                        + " the control plane.")
                         .addDetails(Any.pack(info))
                         .build());
     }
@@ -117,7 +119,7 @@ public final class ErrorMapper {
                         "a call failed unexpectedly. The client receives an internal error. Report a bug with this log and the output of `lattice version`.",
                         t);
                 yield Status.INTERNAL.withDescription(
-                        "lattice: internal error: %s. A write may have taken effect. Try another node, and report a bug with this node's log."
+                        "lattice: internal error: %s. If this was a write, it may have taken effect. Try another node, and report a bug with this node's log."
                                 .formatted(t));
             }
         };

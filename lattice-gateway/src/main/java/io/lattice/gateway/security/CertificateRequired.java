@@ -15,11 +15,13 @@ import javax.net.ssl.SSLSession;
 /// checks for presence, because the handshake has already verified any certificate. Plaintext calls
 /// are either all allowed or all refused, as configured.
 public final class CertificateRequired implements ServerInterceptor {
-    private static final Status MISSING =
-            Status.UNAUTHENTICATED.withDescription(
-                    "lattice: a client certificate is required, and none was presented in the TLS"
-                            + " handshake. Give the client a certificate from a CA that this node"
-                            + " trusts, because clients do not present any other.");
+    /// Tells a client without a certificate why it is refused.
+    public static final String MESSAGE =
+            "lattice: a client certificate is required, and none was presented in the TLS"
+                    + " handshake. Give the client a certificate from a CA that this node"
+                    + " trusts, because clients do not present any other.";
+
+    private static final Status MISSING = Status.UNAUTHENTICATED.withDescription(MESSAGE);
 
     private final boolean plainToo;
     private final FailedHandshakes refusals;

@@ -149,7 +149,8 @@ public record TlsMaterial(
         List<Problem> problems = new ArrayList<>();
         @Nullable TlsMaterial material = read(files, problems);
         if (material == null && problems.isEmpty()) {
-            throw new IllegalStateException("unreadable without a reason: " + files);
+            throw new IllegalStateException(
+                    "internal error: unreadable without a reason: " + files);
         }
         if (port && material != null && !material.fitsPort()) {
             problems.add(

@@ -122,7 +122,7 @@ public final class TlsReloader implements AutoCloseable {
         } catch (IOException e) {
             return e.toString();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", e);
         }
     }
 

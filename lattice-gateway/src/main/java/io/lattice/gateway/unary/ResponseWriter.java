@@ -158,7 +158,8 @@ final class ResponseWriter {
         try {
             windows.incrementWindowSize(http2.connection().connectionStream(), -body);
         } catch (Http2Exception e) {
-            throw new IllegalStateException("only a window that grows can overflow", e);
+            throw new IllegalStateException(
+                    "internal error: only a window that grows can overflow", e);
         }
         pings.resetCounters();
         http2.closeStreamLocal(stream, ctx.write(direct(frames.array()), written));

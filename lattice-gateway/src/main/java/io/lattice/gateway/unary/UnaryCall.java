@@ -111,7 +111,10 @@ final class UnaryCall<Q, A> extends ServerCall<Q, A> {
     }
 
     private void fail(RuntimeException cause) {
-        LOG.error("{} failed", method.getMethodDescriptor().getFullMethodName(), cause);
+        LOG.error(
+                "{} failed unexpectedly. Only this call is affected. Report a bug with this log.",
+                method.getMethodDescriptor().getFullMethodName(),
+                cause);
         response.abort(THROWN);
     }
 

@@ -165,7 +165,10 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
                     GrpcInternals.attributes(http2).toBuilder()
                             .set(
                                     StreamControl.OF_CALL,
-                                    () -> Objects.requireNonNull(beginning, "no call is beginning"))
+                                    () ->
+                                            Objects.requireNonNull(
+                                                    beginning,
+                                                    "internal error: no call is beginning"))
                             .build();
         }
         return attributes;

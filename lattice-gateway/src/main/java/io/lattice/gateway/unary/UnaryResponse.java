@@ -220,7 +220,8 @@ final class UnaryResponse implements StreamControl {
         @Override
         public void write(byte[] bytes, int offset, int length) {
             if (length > left + chunk.remaining()) {
-                throw new IllegalStateException("a message is longer than it has said");
+                throw new IllegalStateException(
+                        "internal error: a message is longer than it has said");
             }
             for (int done = 0; done < length; ) {
                 int taken = Math.min(length - done, chunk.remaining());

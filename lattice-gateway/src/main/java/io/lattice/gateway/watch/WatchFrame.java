@@ -177,7 +177,8 @@ public final class WatchFrame {
                 byte[] bytes = stream.readAllBytes();
                 return new WatchFrame(List.of(bytes), bytes.length, UNCOUNTED);
             } catch (IOException e) {
-                throw new IllegalStateException("a frame in memory can't be read", e);
+                throw new IllegalStateException(
+                        "internal error: a frame in memory can't be read", e);
             }
         }
     }

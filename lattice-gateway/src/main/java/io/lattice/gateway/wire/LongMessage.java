@@ -68,7 +68,7 @@ public final class LongMessage {
             return inJson.apply(json);
         }
         if (protobuf == null) {
-            throw new IllegalStateException("the call did not take the message");
+            throw new IllegalStateException("a large response could not be sent");
         }
         return inProtobuf.apply(protobuf);
     }

@@ -45,7 +45,7 @@ class PoolTest {
         pool.of(1).release(10);
         assertThat(takeAll(pool.of(2))).isEqualTo(10);
         assertThat(pool.of(2).takeOrRefuse(1).getDescription())
-                .endsWith(
+                .contains(
                         "would have 36 leases, which exceeds its share of the node's limit of 100 (set by limits.leases_max)");
     }
 
@@ -90,7 +90,7 @@ class PoolTest {
         assertThat(takeAll(pool.of(1))).isEqualTo(5);
         assertThat(takeAll(pool.of(2))).isEqualTo(7);
         assertThat(pool.of(1).takeOrRefuse(1).getDescription())
-                .endsWith("5 (set by tenants.leases_max)");
+                .contains("5 (set by tenants.leases_max)");
     }
 
     @Test

@@ -133,7 +133,7 @@ public final class ConnectionCount {
         long before = reportedNanos.get();
         if (now - before >= REPORT_NANOS && reportedNanos.compareAndSet(before, now)) {
             LOG.warn(
-                    "{}: {}. Refused {} new connections, the last from {}. Close unused connections, or raise that limit.",
+                    "{}: {}. Refused {} new connections, the last from {}. Close unused connections, or raise that limit if it is a setting.",
                     port,
                     reason.get(),
                     refused.getAndSet(0),

@@ -213,7 +213,10 @@ public final class HealthMonitor implements AutoCloseable {
             boolean handingOver = leads(worst) && sickMs < HANDOVER_MS;
             if (worst.getSickness().getCause() != loggedCause && !handingOver) {
                 loggedCause = worst.getSickness().getCause();
-                LOG.warn("node {} is sick: {}", node, GroupHealth.describe(worst.getSickness()));
+                LOG.warn(
+                        "node {} is sick: {} See docs/sick-nodes.md.",
+                        node,
+                        GroupHealth.describe(worst.getSickness()));
             }
         }
     }

@@ -62,7 +62,8 @@ public final class RatisField<T> {
         try {
             return type.cast(field.get(of));
         } catch (IllegalAccessException e) {
-            throw new IllegalStateException("the field was made accessible", e);
+            throw new IllegalStateException(
+                    "internal error: a field of Ratis is not accessible", e);
         }
     }
 
@@ -83,7 +84,8 @@ public final class RatisField<T> {
         try {
             field.set(of, value);
         } catch (IllegalAccessException e) {
-            throw new IllegalStateException("the field was made accessible", e);
+            throw new IllegalStateException(
+                    "internal error: a field of Ratis is not accessible", e);
         }
     }
 }

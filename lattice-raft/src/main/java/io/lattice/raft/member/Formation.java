@@ -463,7 +463,8 @@ public final class Formation {
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a peer response must not complete exceptionally", e);
+            throw new IllegalStateException(
+                    "internal error: a peer response must not complete exceptionally", e);
         }
     }
 

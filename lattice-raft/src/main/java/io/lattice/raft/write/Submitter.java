@@ -95,7 +95,8 @@ final class Submitter {
                 next = await();
             } catch (InterruptedException e) {
                 // Only stop() ends this thread, and not by interrupting it.
-                throw new IllegalStateException("the proposer's thread was interrupted", e);
+                throw new IllegalStateException(
+                        "internal error: the proposer's thread was interrupted", e);
             } finally {
                 lock.unlock();
             }

@@ -99,7 +99,9 @@ final class CopyWriter {
             case USERS -> users(record.getUsers());
             case LEASE -> lease(record.getLease().getId(), record.getLease().getTtl());
             case TIME, KIND_NOT_SET ->
-                    throw new IllegalArgumentException("etcd has no record like " + record);
+                    throw new IllegalArgumentException(
+                            "internal error: unexpected record of the kind "
+                                    + record.getKindCase());
         }
     }
 

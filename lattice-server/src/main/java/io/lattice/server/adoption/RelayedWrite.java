@@ -38,7 +38,8 @@ record RelayedWrite<Q, A extends Message>(MethodDescriptor<Q, A> method, Q reque
         if (command.hasCompact()) {
             return new RelayedWrite<>(KVGrpc.getCompactMethod(), command.getCompact());
         }
-        throw new IllegalArgumentException("etcd has no call for " + command.getOperationCase());
+        throw new IllegalArgumentException(
+                "internal error: cannot relay the command " + command.getOperationCase());
     }
 
     /// Returns how many values the response to a command can have, but at most `max`.

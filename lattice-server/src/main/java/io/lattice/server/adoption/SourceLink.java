@@ -120,7 +120,8 @@ final class SourceLink implements AutoCloseable {
         } catch (TimeoutException e) {
             LOG.debug("the etcd of tenant {} has not responded in time", tenant.name(), e);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the request for etcd's position has failed", e);
+            throw new IllegalStateException(
+                    "internal error: the request for etcd's position has failed", e);
         }
         if (shutOut) {
             throw new RefusalException(Refusal.FENCED);

@@ -79,7 +79,7 @@ final class Switchover {
                 SourceFence.raise(member, attempt.getFence());
                 if (SourceFence.count(member.status()) > 1) {
                     throw new SourceException(
-                            "etcd has a CORRUPT alarm that this switch did not raise, perhaps from the switch of another copy. See `etcdctl alarm list`.");
+                            "etcd has a CORRUPT alarm that this switch did not raise, perhaps from the switch of another copy, so etcd still refuses writes. If another copy has switched, use that one, and leave the alarm. See `etcdctl alarm list`.");
                 }
                 long revision = member.revision();
                 LOG.info(

@@ -113,7 +113,7 @@ public final class RestoredCatalog {
                                                 before.getIdentities().getCertificatesList()));
                     } else if (!now.getIdentities().equals(before.getIdentities())) {
                         report.add(
-                                "the identities of tenant %1$s changed after the restored point, so it now has the certificates %2$s and the server names %3$s (change them with `lattice tenant set %1$s`)"
+                                "access to tenant %1$s was restricted after the restored point, and the restore keeps those restrictions, so it now has the certificates %2$s and the server names %3$s (change them with `lattice tenant set %1$s`)"
                                         .formatted(
                                                 name,
                                                 now.getIdentities().getCertificatesList(),

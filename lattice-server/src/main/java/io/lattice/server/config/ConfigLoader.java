@@ -87,7 +87,8 @@ public final class ConfigLoader {
         String toml = text(file);
         Path directory = file.toAbsolutePath().normalize().getParent();
         if (directory == null) {
-            throw new IllegalStateException("a file that could be read has no directory: " + file);
+            throw new IllegalStateException(
+                    "internal error: a file that could be read has no directory: " + file);
         }
         return load(toml, file.toString(), directory, environment, overrides);
     }
@@ -157,7 +158,10 @@ public final class ConfigLoader {
                                 "control_plane.endpoints are ignored while control_plane.mode is"
                                         + " \"standalone\""),
                         notice(
-                                !config.cluster().peers().isEmpty()
+                                // A cluster that grows one member at a time passes through even
+                                // sizes.
+                                config.cluster().initialState() != InitialState.EXISTING
+                                        && !config.cluster().peers().isEmpty()
                                         && config.cluster().peers().size() % 2 == 0,
                                 "cluster.peers has an even number of members, which tolerates no more failures than one member fewer. Use an odd number."),
                         notice(
@@ -218,7 +222,8 @@ public final class ConfigLoader {
             Object value = table.get(path);
             ConfigKey<?> key = KEYS.get(name);
             if (value == null) {
-                throw new IllegalStateException("tomlj lists a key without a value: " + name);
+                throw new IllegalStateException(
+                        "internal error: tomlj lists a key without a value: " + name);
             } else if (key != null) {
                 settings.put(key, value, place);
             } else if (!SECTIONS.contains(name)) {

@@ -89,7 +89,9 @@ final class GivenOptions {
     private static EtcdOption option(String name) {
         EtcdOption option = EtcdOptions.byName().get(name);
         if (option == null) {
-            throw new IllegalArgumentException("etcd has no option " + name);
+            throw new IllegalArgumentException(
+                    "internal error: Lattice's own table of options lacks %s. Your options are not at fault. Report a bug."
+                            .formatted(name));
         }
         return option;
     }

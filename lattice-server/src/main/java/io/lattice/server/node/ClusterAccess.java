@@ -224,7 +224,7 @@ final class ClusterAccess implements AutoCloseable {
         ViewExchange offered = views;
         if (offered == null) {
             throw Status.UNAVAILABLE
-                    .withDescription("lattice: the node is starting")
+                    .withDescription("lattice: the node is starting. Try again in a moment.")
                     .asRuntimeException();
         }
         return offered.serve(request);

@@ -80,7 +80,7 @@ public final class ProcessHalt {
         String reason = Throwables.getRootCause(cause).getMessage();
         String text =
                 reason == null || what.contains(reason) ? what : String.join(": ", what, reason);
-        return "%s%s. Fix the cause, and start the node again. If you find no cause, report a bug with this log."
+        return "%s%s. Start the node again, after fixing any cause outside Lattice that is named here. If none is named, report a bug with this log."
                 .formatted(text, FileFailures.advice(text, paths.dataDir(), paths.walDir()));
     }
 }

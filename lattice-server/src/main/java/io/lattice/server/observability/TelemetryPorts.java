@@ -18,7 +18,7 @@ public record TelemetryPorts(
         secured = List.copyOf(secured);
         if (tls == null && !secured.isEmpty()) {
             throw new IllegalArgumentException(
-                    "TLS addresses are given for the metrics port, but no certificates");
+                    "internal error: TLS addresses are given for the metrics port, but no certificates");
         }
     }
 

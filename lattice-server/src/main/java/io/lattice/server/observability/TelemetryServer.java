@@ -139,7 +139,8 @@ final class TelemetryServer implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the server is closing");
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a response must not complete exceptionally", e);
+            throw new IllegalStateException(
+                    "internal error: a response must not complete exceptionally", e);
         }
         answer(exchange, reply.status().code(), reply.contentType(), reply.body(), head);
         return true;

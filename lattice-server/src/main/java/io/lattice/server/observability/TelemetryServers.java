@@ -25,7 +25,7 @@ public final class TelemetryServers implements AutoCloseable {
                     Duration.ofSeconds(10),
                     Duration.ofSeconds(10),
                     4_096,
-                    "its fixed limit");
+                    "the fixed limit of a metrics port");
 
     private final List<TelemetryServer> servers = new ArrayList<>();
     private final List<ClientPort> clientPorts = new ArrayList<>();
@@ -93,7 +93,7 @@ public final class TelemetryServers implements AutoCloseable {
 
     int port() {
         if (servers.isEmpty()) {
-            throw new IllegalStateException("telemetry has no port");
+            throw new IllegalStateException("internal error: telemetry has no port");
         }
         return servers.getFirst().port();
     }

@@ -348,6 +348,15 @@ class ConfigLoaderTest extends ConfigFixture {
     }
 
     @Test
+    void warnsOfAnEvenNumberOfMembersUnlessTheNodeJoinsThem() throws Exception {
+        String two = MINIMAL + "cluster.peers = [\"n1=h1:2380\", \"n2=h2:2380\"]\n";
+
+        assertThat(ConfigLoader.notices(load(two))).anyMatch(notice -> notice.contains("even"));
+        assertThat(ConfigLoader.notices(load(two + "cluster.initial_state = \"existing\"\n")))
+                .noneMatch(notice -> notice.contains("even"));
+    }
+
+    @Test
     void withAControlPlaneTheManifestPlacesTheNodes() throws Exception {
         LatticeConfig config = load(MINIMAL + CLUSTOR);
 

@@ -335,7 +335,7 @@ final class AuthOperations {
             case ROLE_REVOKE_PERMISSION ->
                     AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build();
             case LOGIN, OPERATION_NOT_SET ->
-                    throw new IllegalStateException("no change of users or roles");
+                    throw new IllegalStateException("internal error: no change of users or roles");
         };
     }
 }

@@ -280,7 +280,9 @@ final class ImportOperations {
                         .setChangeSub(Integer.MAX_VALUE)
                         .setCopied(true);
             }
-            case KIND_NOT_SET -> throw new IllegalStateException("an empty record was accepted");
+            case KIND_NOT_SET ->
+                    throw new IllegalStateException(
+                            "internal error: a record of the imported history is empty");
         }
     }
 

@@ -231,7 +231,11 @@ public final class StateStore implements AutoCloseable {
         }
         if (position.index() <= state.index()) {
             throw new IllegalStateException(
-                    "entry " + position.index() + " comes after " + state.index() + " was applied");
+                    "internal error: entry "
+                            + position.index()
+                            + " comes after "
+                            + state.index()
+                            + " was applied");
         }
     }
 

@@ -69,7 +69,7 @@ public final class EtcdVariants {
                 long ttl = LeaseRecord.decode(leases.value()).ttlSeconds();
                 if (!Arrays.equals(leases.value(), fullLease(ttl))) {
                     throw new IllegalStateException(
-                            "a converted lease must start with its full TTL");
+                            "internal error: a converted lease must start with its full TTL");
                 }
                 data.update(leases.key());
                 variant.addLeaseTtls(ttl);

@@ -80,7 +80,8 @@ public final class BoltWriter {
         write(out, freelist);
         Layout written = new BoltWriter(out).run(contents);
         if (!written.equals(layout)) {
-            throw new IllegalStateException("measured " + layout + ", but wrote " + written);
+            throw new IllegalStateException(
+                    "internal error: measured " + layout + ", but wrote " + written);
         }
     }
 
@@ -127,7 +128,8 @@ public final class BoltWriter {
     public void put(byte[] key, byte[] value) throws IOException {
         TreeWriter bucket = open;
         if (bucket == null) {
-            throw new IllegalStateException("a record comes before the first bucket");
+            throw new IllegalStateException(
+                    "internal error: a record comes before the first bucket");
         }
         bucket.put(key, value);
     }

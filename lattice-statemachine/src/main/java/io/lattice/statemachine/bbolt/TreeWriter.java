@@ -58,7 +58,7 @@ final class TreeWriter {
     void put(byte[] key, byte[] value) throws IOException {
         if (Arrays.compareUnsigned(last, key) >= 0) {
             throw new IllegalArgumentException(
-                    "the key %s comes behind %s"
+                    "internal error: the key %s comes behind %s"
                             .formatted(Arrays.toString(key), Arrays.toString(last)));
         }
         last = key;

@@ -154,7 +154,7 @@ public final class CountTree {
             }
         }
         if (found == null) {
-            throw new IllegalStateException("no block begins at the empty key");
+            throw new IllegalStateException("internal error: no block begins at the empty key");
         }
         return new Block(found.from, to, found.own, beforeFound);
     }
@@ -170,7 +170,8 @@ public final class CountTree {
             } else if (behind != null) {
                 at = behind;
             } else {
-                throw new IllegalStateException("no block has as many keys as the fullest one");
+                throw new IllegalStateException(
+                        "internal error: no block has as many keys as the fullest one");
             }
         }
         return block(at.from);
@@ -190,7 +191,7 @@ public final class CountTree {
     public CountTree plus(byte[] key, int more) {
         CountTree changed = plus(this, key, more);
         if (changed == null) {
-            throw new IllegalStateException("no block begins at the empty key");
+            throw new IllegalStateException("internal error: no block begins at the empty key");
         }
         return changed;
     }
@@ -220,7 +221,7 @@ public final class CountTree {
         }
         CountTree merged = remove(less, block.from);
         if (merged == null) {
-            throw new IllegalStateException("the first block is gone");
+            throw new IllegalStateException("internal error: the first block is gone");
         }
         boolean hasRoom = merged.block(key).keys + block.keys <= BLOCK_KEYS;
         if (block.keys == 0) {

@@ -312,7 +312,10 @@ public final class KeyCounts implements AutoCloseable {
             boolean known = complete;
             if (known && whole && keys != block.keys()) {
                 throw new IllegalStateException(
-                        "counted " + keys + " keys where there should be " + block.keys());
+                        "internal error: counted "
+                                + keys
+                                + " keys where there should be "
+                                + block.keys());
             }
             complete = known || whole;
             int total = whole ? keys : known ? block.keys() : UNCOUNTED;

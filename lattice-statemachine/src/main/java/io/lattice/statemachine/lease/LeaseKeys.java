@@ -78,7 +78,8 @@ final class LeaseKeys implements LeaseLinks {
     private void removeStored(LeaseId lease) {
         Stored stored = storedKeys.get(lease);
         if (stored == null) {
-            throw new IllegalStateException("a lease lost a key that it did not have");
+            throw new IllegalStateException(
+                    "internal error: a lease lost a key that it did not have");
         }
         stored.count--;
         stored.only = null;

@@ -140,7 +140,8 @@ public final class WriteTxn implements KeyReader {
         PendingKey pending = overlay.touch(key);
         byte[] old = overlay.live(pending);
         if (old == null) {
-            throw new IllegalStateException("a key without a record has no value to keep");
+            throw new IllegalStateException(
+                    "internal error: a key without a record has no value to keep");
         }
         byte[] record =
                 RecordCodec.encodeWithValueOf(

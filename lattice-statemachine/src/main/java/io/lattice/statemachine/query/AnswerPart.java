@@ -27,7 +27,9 @@ public sealed interface AnswerPart {
                 case PutResponse _ -> ResponseOp.RESPONSE_PUT_FIELD_NUMBER;
                 case DeleteRangeResponse _ -> ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER;
                 case TxnResponse _ -> ResponseOp.RESPONSE_TXN_FIELD_NUMBER;
-                default -> throw new IllegalArgumentException("no response: " + head.getClass());
+                default ->
+                        throw new IllegalArgumentException(
+                                "unexpected kind of response in a transaction: " + head.getClass());
             };
         }
     }

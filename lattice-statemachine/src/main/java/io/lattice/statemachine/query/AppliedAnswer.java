@@ -98,7 +98,8 @@ final class AppliedAnswer {
                                 delete(operation.getRequestDeleteRange(), headers);
                         case REQUEST_TXN -> nested(nested.next());
                         case REQUEST_NOT_SET ->
-                                throw new IllegalStateException("an applied operation is none");
+                                throw new IllegalStateException(
+                                        "internal error: an applied operation is none");
                     });
         }
         return responses;

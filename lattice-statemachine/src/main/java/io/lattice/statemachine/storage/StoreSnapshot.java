@@ -53,7 +53,8 @@ public final class StoreSnapshot implements StoreReader {
             store.free(snapshot, options);
             Count.STORE_SNAPSHOTS_FREED.increment();
         } else if (left < 0) {
-            throw new IllegalStateException("a snapshot was released more often than acquired");
+            throw new IllegalStateException(
+                    "internal error: a snapshot was released more often than acquired");
         }
     }
 

@@ -102,7 +102,7 @@ public final class WriteBuffer {
     public void truncate(int toLength, int toCount) {
         if (toLength < HEADER_BYTES || toLength > length || toCount > count) {
             throw new IllegalArgumentException(
-                    "cannot cut a batch of " + length + " bytes to " + toLength);
+                    "internal error: cannot cut a batch of " + length + " bytes to " + toLength);
         }
         length = toLength;
         count = toCount;

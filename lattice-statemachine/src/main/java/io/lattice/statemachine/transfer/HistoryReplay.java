@@ -57,7 +57,9 @@ public final class HistoryReplay implements HistorySink {
                 long compacted = Math.max(state.compactRevision(), boundary.getCompactRevision());
                 state = state.atRevision(boundary.getRevision()).compactedAt(compacted);
             }
-            case KIND_NOT_SET -> throw new IllegalStateException("an empty record was accepted");
+            case KIND_NOT_SET ->
+                    throw new IllegalStateException(
+                            "internal error: a record of the imported history is empty");
         }
     }
 

@@ -41,11 +41,11 @@ public enum Refusal {
     /// A command took effect, but the data for its large response has since been compacted.
     ANSWER_LOST(
             Code.RESOURCE_EXHAUSTED,
-            "lattice: the request was applied, but its response cannot be returned, because the data for it has been compacted"),
+            "lattice: the request was applied, but its response cannot be returned, because the data for it has been compacted. Do not repeat it. Read the keys again instead."),
     /// The tenant is being imported.
     ARRIVING(
             Code.UNAVAILABLE,
-            "lattice: the tenant is being restored or is a standby: it serves no clients yet"),
+            "lattice: the tenant is being restored or is a standby: it serves no clients yet. Wait until the restore ends or the standby is promoted."),
     /// The tenant is a copy of a running etcd, and the call is not one that it relays.
     ADOPTING(
             Code.FAILED_PRECONDITION,
@@ -71,7 +71,7 @@ public enum Refusal {
     /// A step of creating, moving or erasing a tenant does not fit the tenant's residence.
     STALE_STEP(
             Code.ABORTED,
-            "lattice: the request is outdated, because the tenant was created, moved or erased in the meantime"),
+            "lattice: the request is outdated, because the tenant was created, moved or erased in the meantime. Check it with `lattice tenant show`, and run the command again."),
 
     /// An import was to begin in a tenant that has data.
     NOT_EMPTY(
@@ -84,13 +84,17 @@ public enum Refusal {
     /// An import does not continue where the last one ended.
     IMPORT_CONFLICT(Code.FAILED_PRECONDITION, "lattice: another import into the tenant is running"),
     /// An import has records that are out of order or that no store can hold.
-    BAD_IMPORT(Code.INVALID_ARGUMENT, "lattice: the import is out of order or malformed"),
+    BAD_IMPORT(
+            Code.INVALID_ARGUMENT,
+            "lattice: the import is out of order or malformed. Check its source with `lattice backup verify` or `lattice snapshot status`, or choose a smaller --bump-revision."),
     /// A tenant was to be opened in the middle of an import.
     IMPORT_INCOMPLETE(
             Code.FAILED_PRECONDITION,
             "lattice: the tenant's copy is incomplete: let the restore or the standby continue first"),
     /// A backup mark does not follow the stored one, or its hold comes too late.
-    STALE_BACKUP_MARK(Code.UNAVAILABLE, "lattice: the state of the backup changed meanwhile"),
+    STALE_BACKUP_MARK(
+            Code.UNAVAILABLE,
+            "lattice: the state of the backup changed meanwhile, so nothing was done. Try again."),
     /// A member with that id already exists.
     MEMBER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
     /// No member with that id.

@@ -186,7 +186,8 @@ final class RecentEvents {
     private WatchEvent at(int place) {
         WatchEvent event = ring[(start + place) % ring.length];
         if (event == null) {
-            throw new IllegalStateException("no event at place " + place + " of " + size);
+            throw new IllegalStateException(
+                    "internal error: no event at place " + place + " of " + size);
         }
         return event;
     }

@@ -228,7 +228,8 @@ public final class Subscriber {
         inStep--;
         Interest interest = interests.get(watcher.range());
         if (interest == null) {
-            throw new IllegalStateException("a synced watcher has no registered interest");
+            throw new IllegalStateException(
+                    "internal error: a synced watcher has no registered interest");
         }
         interest.watchers.remove(watcher);
         if (interest.watchers.isEmpty()) {

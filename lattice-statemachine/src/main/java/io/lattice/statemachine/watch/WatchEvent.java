@@ -113,7 +113,7 @@ public final class WatchEvent {
     public synchronized byte[] previous() {
         if (previous == null) {
             if (!change.isCreation()) {
-                throw new IllegalStateException("the previous record was not read");
+                throw new IllegalStateException("internal error: the previous record was not read");
             }
             previous = NOTHING;
         }

@@ -33,7 +33,8 @@ public final class Watcher {
             boolean skipsDeletions) {
         public Spec {
             if (startRevision < 0 || range.isEmpty()) {
-                throw new IllegalArgumentException("a watch needs a range and a revision >= 0");
+                throw new IllegalArgumentException(
+                        "internal error: a watch needs a range and a revision >= 0");
             }
         }
     }

@@ -85,7 +85,7 @@ final class BackupListCommand implements Callable<Integer> {
                             contents.addNotes(
                                     "cluster incarnation "
                                             + life
-                                            + " has come back after another one replaced it, so a restore needs --life to choose between them"));
+                                            + " has come back after another one replaced it, so the backup has two histories. Compare them with `lattice recover`, stop one cluster, and run `lattice backup now --take-over` on the other. Until then, a restore needs --life with the incarnation that you want."));
         }
         PrintWriter out = spec.commandLine().getOut();
         OutputFormat.of(spec)

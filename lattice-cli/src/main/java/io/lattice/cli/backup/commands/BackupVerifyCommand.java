@@ -51,6 +51,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
 
     @Mixin private BackupSource source = new BackupSource();
 
+    private boolean damaged;
+
     BackupVerifyCommand(Map<String, String> environment) {
         this.environment = environment;
     }
@@ -85,6 +87,12 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     }
                 }
             }
+        }
+        if (damaged) {
+            spec.commandLine()
+                    .getErr()
+                    .println(
+                            "lattice: if the cluster still runs, make a new full backup with `lattice backup now --base`. That does not repair the damaged objects.");
         }
         OutputFormat.of(spec).printJson(result.setIntact(result.getProblemsCount() == 0));
         return result.getIntact() ? ExitCode.OK : ExitCode.SOFTWARE;
@@ -126,9 +134,6 @@ final class BackupVerifyCommand implements Callable<Integer> {
                                 : String.join(
                                         " and ",
                                         found.spans().stream().map(Object::toString).toList()));
-        if (!found.problems().isEmpty()) {
-            err.println(
-                    "lattice: if the cluster still runs, make a new full backup with `lattice backup now --base`. That does not repair the damaged objects.");
-        }
+        damaged |= !found.problems().isEmpty();
     }
 }

@@ -261,7 +261,8 @@ public final class Importer {
                 add(record, position);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new InterruptedIOException("the import was interrupted");
+                throw new InterruptedIOException(
+                        "the import was interrupted, and the tenant serves no clients yet. Run the same command again to continue it.");
             }
         };
     }
