@@ -167,6 +167,7 @@ class RecoveryModelTest {
                 "force a current survivor, back up, roll back, restore one",
                 "force a stale survivor, take over, prune, roll back",
                 "force a stale survivor, take over, prune, roll back, take over",
+                "restore one, back up, revoke, back up, roll back, prune, back up",
                 "roll back, take over, prune, roll back",
                 "roll back, take over, prune, roll back, take over",
                 "restore all, back up, prune, roll back",

@@ -31,6 +31,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -115,16 +116,28 @@ public record SavedCluster(
         }
         Set<Selection> selections = new LinkedHashSet<>();
         for (Selection life : lives) {
-            Set<String> forks = new TreeSet<>();
-            Set<String> forked = new TreeSet<>();
-            for (TenantArchive tenant : Task.map(names, archive.with(life)::tenant)) {
-                forks.addAll(tenant.forks());
-                forked.addAll(tenant.forked());
-            }
-            selections.add(new Selection(life.life(), forks, false));
-            selections.add(new Selection(life.life(), forked, false));
+            List<TenantArchive> tenants = Task.map(names, archive.with(life)::tenant);
+            selections.addAll(bothSides(life, tenants, _ -> false));
+            selections.addAll(bothSides(life, tenants, TenantArchive::isForkedRevived));
         }
         return selections;
+    }
+
+    /// Returns a selection without the timelines of older disks, and one without those beside which they were written.
+    ///
+    /// @param swapped for which tenants the older disks are taken to have written the earlier timeline
+    private static List<Selection> bothSides(
+            Selection life, List<TenantArchive> tenants, Predicate<TenantArchive> swapped) {
+        Set<String> ofOlderDisks = new TreeSet<>();
+        Set<String> others = new TreeSet<>();
+        for (TenantArchive tenant : tenants) {
+            boolean swap = swapped.test(tenant);
+            ofOlderDisks.addAll(swap ? tenant.forked() : tenant.forks());
+            others.addAll(swap ? tenant.forks() : tenant.forked());
+        }
+        return List.of(
+                new Selection(life.life(), ofOlderDisks, false),
+                new Selection(life.life(), others, false));
     }
 
     private static SavedCluster read(

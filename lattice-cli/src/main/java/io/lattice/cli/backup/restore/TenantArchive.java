@@ -269,6 +269,18 @@ public final class TenantArchive {
         return line.isEmpty() ? List.of() : overlapped(line.getLast());
     }
 
+    /// Returns whether all that is left of the [#forked] timelines was written after the newest one had ended. Older disks
+    /// that continue a pruned timeline cause this. It is then theirs, and not the newest one.
+    public boolean isForkedRevived() {
+        List<String> forked = forked();
+        return !forked.isEmpty()
+                && line.stream()
+                        .filter(timeline -> forked.contains(timeline.id().id()))
+                        .allMatch(timeline ->
+                                timeline.objects().first().second()
+                                        > line.getLast().objects().last().second());
+    }
+
     private List<String> overlapped(Timeline later) {
         return line.subList(0, line.indexOf(later)).stream()
                 .filter(earlier -> folder.overlap(earlier, later))
