@@ -202,6 +202,8 @@ class RepairUnderLoadTest {
         for (int node = 0; node < MEMBERS; node++) {
             boolean repaired = has(node, "repaired");
             if (victims.contains(node) && !repaired) {
+                // This linearizable read makes a follower apply all writes before it writes tables.
+                var _ = cluster.client(node).revision();
                 var _ =
                         cluster.client(node)
                                 .maintenance(LIMIT.toSeconds())
