@@ -45,8 +45,8 @@ class PoolTest {
         pool.of(1).release(10);
         assertThat(takeAll(pool.of(2))).isEqualTo(10);
         assertThat(pool.of(2).takeOrRefuse(1).getDescription())
-                .contains(
-                        "would have 36 leases, which exceeds its share of the node's limit of 100 (set by limits.leases_max)");
+                .endsWith(
+                        "would have 36 leases, which exceeds its share of the node's limit of 100 (set by limits.leases_max). Try again when the tenant uses fewer, or raise that limit.");
     }
 
     @Test
@@ -90,7 +90,8 @@ class PoolTest {
         assertThat(takeAll(pool.of(1))).isEqualTo(5);
         assertThat(takeAll(pool.of(2))).isEqualTo(7);
         assertThat(pool.of(1).takeOrRefuse(1).getDescription())
-                .contains("5 (set by tenants.leases_max)");
+                .endsWith(
+                        "5 (set by tenants.leases_max). Try again when the tenant uses fewer, or raise that limit.");
     }
 
     @Test
