@@ -86,6 +86,7 @@ class ArchitectureTest {
                     "CallLoop",
                     "ClientApiVersion",
                     "CountedListeners",
+                    "GoneClients",
                     "GrpcInternals",
                     "GrpcTransport",
                     "MemberRoles",

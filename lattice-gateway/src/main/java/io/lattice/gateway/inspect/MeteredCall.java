@@ -20,8 +20,10 @@ import io.lattice.gateway.routing.TenantFence;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.watch.WatchFrame;
 import io.lattice.gateway.wire.ClientAddresses;
+import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.LongMessage;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -165,7 +167,11 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         @Override
         public void onCancel() {
             if (pendingBytes.get() != NOT_PENDING) {
-                boolean late = deadline != null && deadline.isExpired();
+                boolean late =
+                        deadline != null
+                                && GoneClients.hasTimedOut(
+                                        meter.nanos() - beganNanos,
+                                        deadline.timeRemaining(TimeUnit.NANOSECONDS));
                 countFailure(row(), late ? Status.Code.DEADLINE_EXCEEDED : Status.Code.CANCELLED);
             }
             super.onCancel();

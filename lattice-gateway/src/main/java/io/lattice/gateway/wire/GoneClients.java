@@ -2,7 +2,9 @@ package io.lattice.gateway.wire;
 
 import com.google.common.base.Strings;
 import io.grpc.Attributes;
+import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.internal.GrpcUtil;
 import io.netty.handler.ssl.SslClosedEngineException;
 import java.util.function.BooleanSupplier;
 
@@ -17,7 +19,27 @@ public final class GoneClients {
     /// How grpc-java ends the calls of a silent client, just before it closes the connection.
     private static final String NO_PING_RESPONSE = "Keepalive failed";
 
+    /// A call counts as timed out in the last tenth of its time.
+    private static final int ELAPSED_PER_REMAINING = 9;
+
     private GoneClients() {}
+
+    /// Returns whether a client has cancelled a call because its own timeout has ended. The client's timer starts before the
+    /// request arrives, so its cancellation usually comes just before the server's timer would end the call.
+    public static boolean hasTimedOut(long elapsedNanos, long remainingNanos) {
+        return remainingNanos <= elapsedNanos / ELAPSED_PER_REMAINING;
+    }
+
+    /// Returns the same as [#hasTimedOut(long, long)] for the timeout in a call's headers, if it has one.
+    public static boolean hasTimedOut(long elapsedNanos, Metadata headers) {
+        try {
+            Long timeoutNanos = headers.get(GrpcUtil.TIMEOUT_KEY);
+            return timeoutNanos != null && hasTimedOut(elapsedNanos, timeoutNanos - elapsedNanos);
+        } catch (IllegalArgumentException malformed) {
+            // gRPC has refused such a call, so it never had a timeout.
+            return false;
+        }
+    }
 
     /// Returns the code under which a call counts. Call it when the call's stream closes.
     public static Status.Code code(Status ended, Attributes connection) {

@@ -12,6 +12,7 @@ import io.lattice.it.Http;
 import io.lattice.it.Needs;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
@@ -22,6 +23,7 @@ import io.lattice.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -85,6 +87,19 @@ class TelemetryTest {
     private static String url(int node) {
         NodeSpec spec = lattice.node(node);
         return "http://" + spec.host() + ":" + spec.metricsPort();
+    }
+
+    @Test
+    void etcdsMetricOfTheQuotaFollowsTheTenantsQuota() {
+        List<String> command = new ArrayList<>(Tools.lattice());
+        command.addAll(List.of("tenant", "set", "default", "--stored-bytes=3GiB"));
+        command.add("--endpoints=" + lattice.clientUrl(leader));
+        Command.run(LIMIT, command).orThrow();
+
+        Await.until(
+                "the metric to show the new quota",
+                LIMIT,
+                () -> scrape(leader).value("etcd_server_quota_backend_bytes") == 3L << 30);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.lattice.server.node;
 
+import com.google.common.math.LongMath;
+import com.google.common.primitives.Longs;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.rpc.MemberIds;
@@ -28,6 +30,7 @@ import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -322,6 +325,17 @@ final class NodeObserver implements AutoCloseable {
         return Math.max(count[0], Math.round(store.estimatedKeys() * part));
     }
 
+    /// Returns the bound on what all tenants store together, or 0 if one of them has no quota.
+    private long totalQuota(List<NodeSnapshot.Tenant> held) {
+        if (held.isEmpty()) {
+            return config.limits().backendQuotaBytes();
+        }
+        long[] quotas = held.stream().mapToLong(tenant -> tenant.usage().quotaBytes()).toArray();
+        return Longs.contains(quotas, 0)
+                ? 0
+                : Arrays.stream(quotas).reduce(0, LongMath::saturatedAdd);
+    }
+
     /// Records that the node is draining or has stopped.
     void drain(NodeSnapshot.Drain state) {
         drain = state;
@@ -376,7 +390,7 @@ final class NodeObserver implements AutoCloseable {
                         bytes,
                         liveBytes,
                         new QuotaSize(countedBytes, countedInUseBytes),
-                        config.limits().backendQuotaBytes(),
+                        totalQuota(held),
                         applied.sum()),
                 ReportedTenants.of(
                         held, config.tenants().defaultTenant(), config.telemetry().tenantsMax()),

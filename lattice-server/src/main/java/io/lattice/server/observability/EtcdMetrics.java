@@ -166,7 +166,7 @@ final class EtcdMetrics {
                 storage.counted().inUseBytes());
         families.gauge(
                 "etcd_server_quota_backend_bytes",
-                "The store's quota; -1: none.",
+                "The sum of the tenants' quotas; -1: none.",
                 storage.quotaBytes() == 0 ? -1 : storage.quotaBytes());
         families.histogram(
                 "etcd_disk_wal_fsync_duration_seconds",

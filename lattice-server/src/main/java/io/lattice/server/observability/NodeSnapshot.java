@@ -189,7 +189,7 @@ public record NodeSnapshot(
     /// The storage figures of a node, summed over all its tenants.
     ///
     /// @param counted the size that counts against the quota
-    /// @param quotaBytes the storage quota; 0 if there is none
+    /// @param quotaBytes the sum of the storage quotas; 0 if a tenant has none
     /// @param operations the operations applied since startup, as observed by polling
     public record Storage(
             long bytes,

@@ -33,6 +33,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TelemetryPortTest {
     private final List<String> ended = new ArrayList<>();
@@ -114,6 +116,23 @@ class TelemetryPortTest {
                 .doesNotContain("request_duration_seconds_count{operation=\"watch\"");
         assertThat(calls.totals().errors()).isEqualTo(1);
         assertThat(ended).contains("etcdserverpb.KV/Put OK", "made.Up/Name UNIMPLEMENTED");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "etcdserverpb.KV/Put, 1n, 1",
+        "etcdserverpb.KV/Put, 1H, 0",
+        "etcdserverpb.KV/Put, soon, 0",
+        "etcdserverpb.Watch/Watch, 1n, 0"
+    })
+    void aCancellationIsAnErrorOnlyAtTheEndOfAShortCallsTimeout(
+            String method, String timeout, long errors) {
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER), timeout);
+
+        calls.newServerStreamTracer(method, headers).streamClosed(Status.CANCELLED);
+
+        assertThat(calls.totals().errors()).isEqualTo(errors);
     }
 
     @Test
