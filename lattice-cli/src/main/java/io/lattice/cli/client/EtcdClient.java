@@ -11,6 +11,7 @@ import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.lattice.cp.client.CallFailures;
 import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.rpc.RequireLeader;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.BackupStatusRequest;
 import io.lattice.proto.admin.BackupStatusResponse;
@@ -36,9 +37,11 @@ import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -260,6 +263,8 @@ public final class EtcdClient implements AutoCloseable {
         Deadline deadline = deadline();
         requireOneCluster(deadline);
         long began = System.nanoTime();
+        // What a running node says explains more than the silence of a dead one that is tried last.
+        StatusRuntimeException[] responses = new StatusRuntimeException[endpoints.size()];
         for (int attempts = 1; ; attempts++) {
             passOverHungEndpoint(deadline);
             int tried = current;
@@ -273,10 +278,19 @@ public final class EtcdClient implements AutoCloseable {
                                 && attempts >= endpoints.size()
                                 && !needsLogin(e)
                                 && Mistakes.lasting(e.getStatus()) != null;
-                if (hopeless
-                        || !(needsLogin(e) || mayPass(e.getStatus()))
-                        || isLate(began, deadline)) {
+                if (hopeless || !(needsLogin(e) || mayPass(e.getStatus()))) {
                     throw failure(e.getStatus(), e);
+                }
+                responses[tried] = e.getCause() == null ? e : null;
+                if (isLate(began, deadline)) {
+                    StatusRuntimeException shown =
+                            e.getCause() instanceof ConnectException
+                                    ? Arrays.stream(responses)
+                                            .filter(Objects::nonNull)
+                                            .findFirst()
+                                            .orElse(e)
+                                    : e;
+                    throw failure(shown.getStatus(), shown);
                 }
                 leave(tried);
             }
@@ -442,6 +456,9 @@ public final class EtcdClient implements AutoCloseable {
         }
         String text =
                 Objects.requireNonNullElse(Mistakes.of(status), CallFailures.describe(status));
+        if (Objects.equals(status.getDescription(), RequireLeader.NO_LEADER.getDescription())) {
+            text += "; run `lattice status` to see why";
+        }
         return new EtcdException(address.name() + ": " + text, status, cause);
     }
 

@@ -1,9 +1,9 @@
 package io.lattice.cli.tenants;
 
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.cp.document.NameDistance;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
-import io.lattice.server.config.NameDistance;
 import io.lattice.server.placement.AccessChanges;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.lattice.server.cli;
 import com.google.common.base.Splitter;
 import com.google.common.io.Resources;
 import io.lattice.cli.terminal.Subcommand;
+import io.lattice.cp.document.NameDistance;
 import io.lattice.gateway.audit.VisibleText;
-import io.lattice.server.config.NameDistance;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
@@ -25,6 +26,26 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /// Gives all help pages one layout: grouped commands, the connection options apart, and examples.
 final class HelpPages {
+    private static final Set<String> ETCDCTL_COMMANDS =
+            Set.of(
+                    "alarm",
+                    "auth",
+                    "compaction",
+                    "defrag",
+                    "del",
+                    "elect",
+                    "endpoint",
+                    "get",
+                    "lease",
+                    "lock",
+                    "member",
+                    "move-leader",
+                    "put",
+                    "role",
+                    "snapshot save",
+                    "txn",
+                    "user",
+                    "watch");
 
     /// The headings of the main page, with their commands.
     static final List<Group> GROUPS =
@@ -139,7 +160,10 @@ final class HelpPages {
             Optional<Subcommand> child = command.child(word);
             if (child.isEmpty()) {
                 List<String> names = command.children().stream().map(Subcommand::name).toList();
-                printMistake(err, path.toString(), unknownCommand(withoutValue(word), names));
+                printMistake(
+                        err,
+                        path.toString(),
+                        unknownCommand(path.toString(), withoutValue(word), names));
                 return true;
             }
             command = child.get();
@@ -163,10 +187,18 @@ final class HelpPages {
         }
         return command.getSubcommands().isEmpty()
                 ? "unexpected argument \"%s\"".formatted(word)
-                : unknownCommand(word, command.getSubcommands().keySet());
+                : unknownCommand(
+                        command.getCommandSpec().qualifiedName(),
+                        word,
+                        command.getSubcommands().keySet());
     }
 
-    private static String unknownCommand(String word, Collection<String> names) {
+    private static String unknownCommand(String parent, String word, Collection<String> names) {
+        String typed = (parent + " " + word).replaceFirst("^lattice ", "");
+        if (ETCDCTL_COMMANDS.contains(typed)) {
+            return "unknown command \"%s\". Use `etcdctl %s`, which works with Lattice"
+                    .formatted(word, typed);
+        }
         return "unknown command \"%s\"".formatted(word) + NameDistance.suggestion(word, names);
     }
 

@@ -136,15 +136,17 @@ final class CommandRulesTest {
             delimiter = '|',
             textBlock =
                     """
-                    statsu                      | unknown command "statsu". Did you mean "status"? See `lattice --help`.
-                    stauts                      | unknown command "stauts". Did you mean "status"? See `lattice --help`.
-                    help stauts                 | unknown command "stauts". Did you mean "status"? See `lattice --help`.
-                    --endpoints a:1 tenant lisst | unknown command "lisst". Did you mean "list"? See `lattice tenant --help`.
+                            statsu                      | unknown command "statsu". Did you mean "status"? See `lattice --help`.
+                            stauts                      | unknown command "stauts". Did you mean "status"? See `lattice --help`.
+                            help stauts                 | unknown command "stauts". Did you mean "status"? See `lattice --help`.
+                            --endpoints a:1 tenant lisst | unknown command "lisst". Did you mean "list"? See `lattice tenant --help`.
+                            member list                 | unknown command "member". Use `etcdctl member`, which works with Lattice. See `lattice --help`.
+                    snapshot save               | unknown command "save". Use `etcdctl snapshot save`, which works with Lattice. See `lattice snapshot --help`.
                     zz --help                   | unknown command "zz". See `lattice --help`.
-                    password=hunter2            | unknown command "password". See `lattice --help`.
-                    status --endpoint a:1       | unknown option "--endpoint". Did you mean "--endpoints"? See `lattice status --help`.
-                    completion fish             | invalid value "fish" for SHELL: expected bash or zsh. See `lattice completion --help`.
-                    status now                  | unexpected argument "now". See `lattice status --help`.
+                            password=hunter2            | unknown command "password". See `lattice --help`.
+                            status --endpoint a:1       | unknown option "--endpoint". Did you mean "--endpoints"? See `lattice status --help`.
+                            completion fish             | invalid value "fish" for SHELL: expected bash or zsh. See `lattice completion --help`.
+                            status now                  | unexpected argument "now". See `lattice status --help`.
                     """)
     void aMistypedWordGetsTheNearestName(String line, String message) {
         assertThat(run(line)).isEqualTo(new Run(2, "", "lattice: " + message + "\n"));

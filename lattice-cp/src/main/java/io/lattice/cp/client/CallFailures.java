@@ -26,14 +26,16 @@ public final class CallFailures {
         String text =
                 String.valueOf(status.getDescription()).replaceFirst("\nChannel Pipeline: .*", "");
         Throwable cause = status.getCause();
-        if (cause == null) {
-            String advice =
-                    secure
+        if (cause == null
+                ? text.equals("Network closed for unknown reason")
+                : String.valueOf(cause.getMessage()).contains("Connection reset")) {
+            return "the endpoint has closed the connection"
+                    + (secure
                             ? ""
-                            : "; if it is running and uses TLS, use an https:// URL and pass certificates";
-            return text.equals("Network closed for unknown reason")
-                    ? "the endpoint has closed the connection" + advice
-                    : text;
+                            : "; if it is running and uses TLS, use an https:// URL and pass certificates");
+        }
+        if (cause == null) {
+            return text;
         }
         if (cause instanceof NotSslRecordException
                 || (cause instanceof ClosedChannelException && text.contains("TLS negotiation"))) {

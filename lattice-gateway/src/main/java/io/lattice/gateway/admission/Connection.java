@@ -2,11 +2,16 @@ package io.lattice.gateway.admission;
 
 import com.google.common.collect.Sets;
 import io.grpc.Status;
+import io.lattice.cp.document.NameDistance;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Holds the client of one connection, and caches its rights until the manifest changes. Thread-safe.
 final class Connection {
+    /// Bounds the work of finding a similar name for one that a client has sent.
+    private static final int SUGGESTED_CHARS_MAX = 64;
+
     private final Client client;
     private final Administration rules;
 
@@ -44,8 +49,17 @@ final class Connection {
         Rights rights = rights(tenants);
         boolean unlisted = rights.permitted().isEmpty() && !rights.listedAdministrator();
         String text;
-        if (name != null) {
-            text = "this client may not use the tenant \"" + name + "\"";
+        if (name != null && rights.listedAdministrator() && tenants.named(name) == null) {
+            List<String> names = tenants.all().stream().map(Tenant::name).toList();
+            text =
+                    "there is no tenant \"%s\"".formatted(name)
+                            + (name.length() > SUGGESTED_CHARS_MAX
+                                    ? ""
+                                    : NameDistance.suggestion(name, names));
+        } else if (name != null) {
+            text =
+                    "this client may not use the tenant \"%s\". Check the name, and use a certificate of that tenant. To maintain other tenants, an administrator must be named, as `lattice cluster close --admin` does."
+                            .formatted(name);
         } else if (unlisted && client.isIn(tenants.access().reserved())) {
             text =
                     "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list.";

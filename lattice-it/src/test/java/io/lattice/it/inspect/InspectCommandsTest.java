@@ -158,6 +158,8 @@ class InspectCommandsTest {
         assertThat(lattice("status", "--user=root:secret").out())
                 .startsWith("PROBLEM: ")
                 .contains("no leader");
+        assertThat(lattice("du", "--command-timeout=5s").err())
+                .contains("no leader; run `lattice status`");
 
         cluster.takeDown(0);
         assertThat(statusOnce(1, "PROBLEM: No endpoint responds"))

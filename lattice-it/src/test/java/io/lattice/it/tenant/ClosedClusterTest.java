@@ -194,6 +194,8 @@ class ClosedClusterTest {
         assertThat(operator.lattice("tenant disarm kept").orThrow().out())
                 .contains("no longer has the NOSPACE alarm");
         operator.lattice("du --tenant=kept").orThrow();
+        assertThat(operator.lattice("du --tenant=kpet").err())
+                .contains("there is no tenant \"kpet\". Did you mean \"kept\"?");
         operator.lattice("undo --tenant=kept --revision=3 --yes").orThrow();
         assertThat(operator.lattice("tenant compact kept --yes").orThrow().out())
                 .contains("begins at revision 4");

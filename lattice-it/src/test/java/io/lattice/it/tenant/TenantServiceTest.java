@@ -115,7 +115,9 @@ class TenantServiceTest {
 
             assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
             assertThat(e.getStatus().getDescription())
-                    .isEqualTo("lattice: this client may not use the tenant \"" + tenant + "\"");
+                    .isEqualTo(
+                            "lattice: this client may not use the tenant \"%s\". Check the name, and use a certificate of that tenant. To maintain other tenants, an administrator must be named, as `lattice cluster close --admin` does."
+                                    .formatted(tenant));
         }
         assertThat(revision(blue)).isEqualTo(before);
         assertThat(get(kv(channel), "named")).isEqualTo("well");

@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import io.lattice.cp.document.NameDistance;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.gateway.wire.HostPort;
@@ -13,6 +14,7 @@ import java.net.URI;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -97,7 +99,8 @@ public final class ConfigLoader {
         try {
             return TextFiles.read(file, StandardCharsets.UTF_8);
         } catch (IOException e) {
-            throw new ConfigException(List.of(new Problem(file.toString(), "file", unreadable(e))));
+            throw new ConfigException(
+                    List.of(new Problem(file.toString(), "file", unreadable(file, e))));
         }
     }
 
@@ -339,13 +342,17 @@ public final class ConfigLoader {
         return new Place(0, file, position == null ? 1 : position.line(), directory);
     }
 
-    private static String unreadable(IOException e) {
+    private static String unreadable(Path file, IOException e) {
+        if (Files.isDirectory(file)) {
+            return "this is a directory. Name the configuration file itself, such as %s."
+                    .formatted(file.resolve("lattice.toml"));
+        }
         return switch (e) {
             case NoSuchFileException _ -> "the configuration file does not exist";
             case AccessDeniedException _ -> "cannot read the configuration file: permission denied";
             case CharacterCodingException _ ->
                     "the configuration file is not valid UTF-8. Save it in UTF-8.";
-            default -> "cannot read the configuration file: " + e;
+            default -> "cannot read the configuration file: " + e.getMessage();
         };
     }
 }

@@ -1,6 +1,6 @@
 package io.lattice.server.etcdflags;
 
-import io.lattice.server.config.NameDistance;
+import io.lattice.cp.document.NameDistance;
 import io.lattice.server.etcdflags.EtcdOption.Effect;
 import java.io.IOException;
 import java.io.InputStream;

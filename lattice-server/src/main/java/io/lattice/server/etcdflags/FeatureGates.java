@@ -1,6 +1,6 @@
 package io.lattice.server.etcdflags;
 
-import io.lattice.server.config.NameDistance;
+import io.lattice.cp.document.NameDistance;
 import java.util.List;
 import java.util.Set;
 

@@ -301,6 +301,8 @@ class ConfigLoaderTest extends ConfigFixture {
         assertThatThrownBy(() -> ConfigLoader.load(missing, Map.of(), Map.of()))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage(missing + ": file: the configuration file does not exist");
+        assertThatThrownBy(() -> ConfigLoader.load(directory, Map.of(), Map.of()))
+                .hasMessageContaining("this is a directory");
     }
 
     @Test

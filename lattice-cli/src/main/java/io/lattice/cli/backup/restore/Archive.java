@@ -2,6 +2,7 @@ package io.lattice.cli.backup.restore;
 
 import com.google.protobuf.util.JsonFormat;
 import io.lattice.cli.terminal.Progress;
+import io.lattice.cp.document.NameDistance;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.proto.peer.NameRecords;
 import io.lattice.server.backup.format.Catalog;
@@ -14,7 +15,6 @@ import io.lattice.server.backup.objects.Location;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.catalog.RestoredCatalog;
-import io.lattice.server.config.NameDistance;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.Closeable;

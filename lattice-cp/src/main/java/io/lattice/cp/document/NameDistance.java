@@ -1,11 +1,11 @@
-package io.lattice.server.config;
+package io.lattice.cp.document;
 
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.stream.IntStream;
 
 /// Computes the edit distance between two names, to suggest the nearest valid name for a mistyped
-/// configuration key or option.
+/// configuration key, option, command or tenant.
 public final class NameDistance {
     private static final int TYPOS_MAX = 2;
 
