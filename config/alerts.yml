@@ -35,6 +35,22 @@ groups:
             which. No other alert can fire meanwhile.
           runbook_url: docs/troubleshooting.md#latticeclusterdown
 
+      # Around a change of the leader, two scrapes may show one leader each.
+      - alert: LatticeClusterSplit
+        expr: |
+          (count by (job, group) (max by (job, group, instance) (lattice_group_leading) == 1) > 1)
+            * on (job) group_left (cluster_name) lattice:cluster
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Group {{ $labels.group }} of {{ $labels.cluster_name }} has {{ $value }} leaders"
+          description: >-
+            The nodes form separate clusters that accept different writes, for example because one has started empty
+            without knowing the other members. Do not empty any node. Run `lattice status` to see which nodes belong
+            together, and `lattice recover` on a node for the steps.
+          runbook_url: docs/troubleshooting.md#latticeclustersplit
+
       # A group without a leader raises LatticeNoLeader instead.
       - alert: LatticeCannotLinearize
         expr: |
@@ -263,7 +279,8 @@ groups:
         annotations:
           summary: "Tenant {{ $labels.tenant }} of {{ $labels.cluster_name }} has exceeded its storage quota"
           description: >-
-            The tenant's writes fail. Delete keys, compact and defragment, and then run `etcdctl alarm disarm`.
+            The tenant's writes fail. Delete keys, compact and defragment, or raise its quota. Then run
+            `etcdctl alarm disarm` with the tenant's certificate.
           runbook_url: docs/troubleshooting.md#latticenospace
 
       # Every node reports a backup from its own replica. A node that serves no linearizable reads may have an outdated

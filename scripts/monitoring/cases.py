@@ -98,6 +98,13 @@ def damage(release: Release) -> None:
     release.launch(VICTIM)
 
 
+def start_empty(release: Release) -> None:
+    release.kill(VICTIM)
+    for directory in ("data", "wal"):
+        shutil.rmtree(release.home(VICTIM) / directory)
+    release.start(VICTIM)
+
+
 @case("BackupNotRestorable BackupFailing", "BackupLags")
 def no_first_base(release: Release) -> Steps:
     """The backup's share is unusable before the first base."""
@@ -187,6 +194,31 @@ def dead_cluster(release: Release) -> Steps:
     release.start()
 
 
+@case("ClusterSplit NodeDown", "ClusterDown")
+def split_cluster(release: Release) -> Steps:
+    """A node loses its data, and starts with a configuration that names no other member."""
+    config = release.home(VICTIM) / "lattice.toml"
+    original = config.read_text()
+    yield
+    config.write_text(re.sub(r"(?m)^peers = .*$", "", original))
+    start_empty(release)
+    yield
+    config.write_text(original)
+    start_empty(release)
+
+
+@case("ErrorRateHigh", "NodeSick SyncSlow")
+def impatient_client(release: Release) -> Steps:
+    """Each fsync of every node takes 400 ms, and a client gives up on its puts after 300 ms."""
+    yield
+    for node in NODES:
+        release.delay_fsyncs(node, 400)
+    with repeating(lambda: release.etcdctl("--command-timeout=300ms", "put", "key", "value", check=False), 0.5):
+        yield
+    for node in NODES:
+        release.delay_fsyncs(node, 0)
+
+
 @case("LeaderChangesOften")
 def restless_leadership(release: Release) -> Steps:
     """The leadership is moved five times."""
@@ -255,10 +287,7 @@ def damaged_twice(release: Release) -> Steps:
                    lambda: "lattice_store_repairs_total 1" in release.page(VICTIM, "metrics"), LIMIT_SECONDS)
         damage(release)
         yield
-    release.kill(VICTIM)
-    for directory in ("data", "wal"):
-        shutil.rmtree(release.home(VICTIM) / directory)
-    release.start(VICTIM)
+    start_empty(release)
 
 
 @case("MemberCorrupt")

@@ -52,7 +52,7 @@ final class Findings {
         List<NodeReport> reports = Nodes.values(answers);
         TenantFindings tenants = new TenantFindings(view, found.findings);
         VitalFindings vitals = new VitalFindings(view, reports, found.findings);
-        found.checkLives(reports);
+        boolean split = found.checkLives(reports);
         vitals.checkStalledDisks();
         view.getGroupsList().forEach(found::checkLeader);
         view.getTenantsList().forEach(tenants::checkAlarms);
@@ -60,7 +60,10 @@ final class Findings {
         answers.forEach(found::checkAnswer);
         tenants.checkProtection(reports);
         vitals.checkOthers();
-        new LinkFindings(view, found.findings).check(answers);
+        // Nodes of different clusters refuse each other, although the network works.
+        if (!split) {
+            new LinkFindings(view, found.findings).check(answers);
+        }
         found.checkVersions(reports);
         found.checkHeldLevels(reports);
         return found.findings.sorted();
@@ -106,7 +109,8 @@ final class Findings {
         }
     }
 
-    private void checkLives(List<NodeReport> reports) {
+    /// Returns whether the nodes belong to several clusters.
+    private boolean checkLives(List<NodeReport> reports) {
         List<String> rivals =
                 reports.stream()
                         .map(report -> List.copyOf(report.getCatalogRivalsList()))
@@ -129,14 +133,21 @@ final class Findings {
                             .formatted(rivals.getFirst()));
         } else if (lives.size() > 1) {
             findings.problem(
-                    "The nodes belong to different copies of the cluster. By incarnation, they are %s."
-                            .formatted(lives),
-                    "Each copy is a separate cluster. It comes from a restore, a forced recovery, or nodes that first started without cluster.peers. Give clients and --endpoints the nodes of only one.");
+                    "LatticeClusterSplit",
+                    "The nodes belong to different copies of the cluster, which do not share their writes: %s."
+                            .formatted(
+                                    lives.values().stream()
+                                            .map(nodes -> "one on " + String.join(" and ", nodes))
+                                            .sorted()
+                                            .collect(Collectors.joining(", "))),
+                    "A node may have started empty without knowing the other members, or was restored or forced. Keep clients away from all copies but one, and empty no node yet. Run `lattice recover` on a node, which compares the copies and prints the steps (docs/recover.md).");
+            return true;
         } else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
             findings.problem(
                     "The nodes belong to clusters with different names.",
                     "Give clients and --endpoints the nodes of only one.");
         }
+        return false;
     }
 
     private static List<String> voters(GroupReport group) {
@@ -268,6 +279,13 @@ final class Findings {
             findings.warning(
                     text,
                     "A learner cannot log users in. Promote it, or leave it out of --endpoints.");
+        } else if (answer.node().isEmpty()
+                && view.getNodesCount() > 0
+                && view.getNodesList().stream()
+                        .allMatch(node -> node.getState() == NodeView.State.UP)) {
+            findings.problem(
+                    text,
+                    "All nodes of the cluster have reported through other addresses. Correct this address in --endpoints or ETCDCTL_ENDPOINTS, or leave it out if its member was removed.");
         } else {
             findings.problem(
                     text, "Check that the node runs, and that clients reach this address.");

@@ -30,7 +30,7 @@ final class ClusterSurveyTest {
                 report.addGroupsBuilder().setName("g1").setLeader("n1").setConfirmed(true);
         List.of("n1", "n2", "n3")
                 .forEach(member -> group.addMembersBuilder().setNode(member).setResponds(true));
-        report.addTenantsBuilder().setName("default");
+        report.setLife("first").addTenantsBuilder().setName("default");
         report.getVitalsBuilder().setElectionTimeoutMs(500);
         return report;
     }
@@ -81,6 +81,19 @@ final class ClusterSurveyTest {
     }
 
     @Test
+    void aSplitClusterIsNotBlamedOnTheNetwork() {
+        ClusterView split =
+                view(report ->
+                        report.setLife("second")
+                                .getGroupsBuilder(0)
+                                .getMembersBuilder(2)
+                                .setResponds(false));
+
+        assertThat(split.getFindingsList()).hasSize(1);
+        assertThat(split.getVerdict()).endsWith("one on n1, one on n2 and n3.");
+    }
+
+    @Test
     void everyAlertRuleHasAFindingThatEndsTheHealthyVerdict() throws IOException {
         List<Consumer<NodeReport.Builder>> states =
                 new ArrayList<>(
@@ -107,6 +120,7 @@ final class ClusterSurveyTest {
                                                 .setSicknessCause("damaged")
                                                 .setSickness("000012.sst is damaged.")
                                                 .setRepair("repeated"),
+                                report -> report.setLife("second"),
                                 report -> report.setManifestState("Cached"),
                                 report -> report.setManifestRefused(true),
                                 report ->

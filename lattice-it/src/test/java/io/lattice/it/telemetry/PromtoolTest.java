@@ -152,6 +152,24 @@ class PromtoolTest {
     }
 
     @Test
+    void twoLeadersAreReportedButNotAChangeOfTheLeaderOrAnotherCluster() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_group_leading{job="split",instance="n1",group="g1"}', values: 1x9}
+                    - {series: 'lattice_group_leading{job="split",instance="n2",group="g1"}', values: 1x9}
+                    - {series: 'lattice_group_leading{job="well",instance="n1",group="g1"}', values: 1x5 0x3}
+                    - {series: 'lattice_group_leading{job="well",instance="n2",group="g1"}', values: 0x4 1x4}
+                    - {series: 'lattice_group_leading{job="well",instance="n2",group="g2"}', values: 1x9}
+                  promql_expr_test:
+                    - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+                      eval_time: 5m
+                      exp_samples: [{labels: '{alertname="LatticeClusterSplit",job="split"}', value: 1}]
+                """);
+    }
+
+    @Test
     void aGapIsReportedForAnHour() throws IOException {
         assertRules(
                 """
