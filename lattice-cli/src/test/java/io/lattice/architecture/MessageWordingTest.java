@@ -55,7 +55,6 @@ class MessageWordingTest {
                     "larger than max",
                     // These are the operating system's and RocksDB's.
                     "Connection refused",
-                    "Connection reset",
                     "No space left",
                     "No such file",
                     "Too many open files",

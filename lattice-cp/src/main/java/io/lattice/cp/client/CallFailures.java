@@ -26,16 +26,14 @@ public final class CallFailures {
         String text =
                 String.valueOf(status.getDescription()).replaceFirst("\nChannel Pipeline: .*", "");
         Throwable cause = status.getCause();
-        if (cause == null
-                ? text.equals("Network closed for unknown reason")
-                : String.valueOf(cause.getMessage()).contains("Connection reset")) {
-            return "the endpoint has closed the connection"
-                    + (secure
-                            ? ""
-                            : "; if it is running and uses TLS, use an https:// URL and pass certificates");
-        }
         if (cause == null) {
-            return text;
+            String advice =
+                    secure
+                            ? ""
+                            : "; if it is running and uses TLS, use an https:// URL and pass certificates";
+            return text.equals("Network closed for unknown reason")
+                    ? "the endpoint has closed the connection" + advice
+                    : text;
         }
         if (cause instanceof NotSslRecordException
                 || (cause instanceof ClosedChannelException && text.contains("TLS negotiation"))) {

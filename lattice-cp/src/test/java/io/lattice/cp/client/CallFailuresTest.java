@@ -31,8 +31,6 @@ class CallFailuresTest {
                 .endsWith("not signed by the trusted CA");
         assertThat(describe("Network closed for unknown reason", null))
                 .contains("use an https:// URL");
-        assertThat(describe("io exception", new IOException("Connection reset by peer")))
-                .endsWith("use an https:// URL and pass certificates");
     }
 
     @Test
