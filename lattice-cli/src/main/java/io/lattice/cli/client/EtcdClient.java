@@ -41,9 +41,10 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -264,7 +265,7 @@ public final class EtcdClient implements AutoCloseable {
         requireOneCluster(deadline);
         long began = System.nanoTime();
         // What a running node says explains more than the silence of a dead one that is tried last.
-        StatusRuntimeException[] responses = new StatusRuntimeException[endpoints.size()];
+        Map<Integer, StatusRuntimeException> failures = new HashMap<>();
         for (int attempts = 1; ; attempts++) {
             passOverHungEndpoint(deadline);
             int tried = current;
@@ -281,12 +282,12 @@ public final class EtcdClient implements AutoCloseable {
                 if (hopeless || !(needsLogin(e) || mayPass(e.getStatus()))) {
                     throw failure(e.getStatus(), e);
                 }
-                responses[tried] = e.getCause() == null ? e : null;
+                failures.put(tried, e);
                 if (isLate(began, deadline)) {
                     StatusRuntimeException shown =
                             e.getCause() instanceof ConnectException
-                                    ? Arrays.stream(responses)
-                                            .filter(Objects::nonNull)
+                                    ? failures.values().stream()
+                                            .filter(other -> other.getCause() == null)
                                             .findFirst()
                                             .orElse(e)
                                     : e;

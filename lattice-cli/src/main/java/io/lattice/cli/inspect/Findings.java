@@ -140,7 +140,7 @@ final class Findings {
                                             .map(nodes -> "one on " + String.join(" and ", nodes))
                                             .sorted()
                                             .collect(Collectors.joining(", "))),
-                    "A node may have started empty without knowing the other members, or was restored or forced. Keep clients away from all copies but one, and empty no node yet. Run `lattice recover` on a node, which compares the copies and prints the steps (docs/recover.md).");
+                    "A node may have started empty without knowing the other members, or may come from a restore or a forced recovery. Keep clients away from all copies but one, and empty no node yet. Run `lattice recover` on a node, which compares the copies and prints the steps (docs/recover.md).");
             return true;
         } else if (reports.stream().map(NodeReport::getCluster).distinct().count() > 1) {
             findings.problem(
@@ -279,16 +279,10 @@ final class Findings {
             findings.warning(
                     text,
                     "A learner cannot log users in. Promote it, or leave it out of --endpoints.");
-        } else if (answer.node().isEmpty()
-                && view.getNodesCount() > 0
-                && view.getNodesList().stream()
-                        .allMatch(node -> node.getState() == NodeView.State.UP)) {
-            findings.problem(
-                    text,
-                    "All nodes of the cluster have reported through other addresses. Correct this address in --endpoints or ETCDCTL_ENDPOINTS, or leave it out if its member was removed.");
         } else {
             findings.problem(
-                    text, "Check that the node runs, and that clients reach this address.");
+                    text,
+                    "Check that the node runs, and that clients reach this address. If its member was removed, leave the address out of --endpoints.");
         }
     }
 

@@ -49,13 +49,19 @@ final class Connection {
         Rights rights = rights(tenants);
         boolean unlisted = rights.permitted().isEmpty() && !rights.listedAdministrator();
         String text;
-        if (name != null && rights.listedAdministrator() && tenants.named(name) == null) {
+        boolean knowsAllNames =
+                rights.listedAdministrator() || client.kind() == Client.Kind.INSECURE;
+        if (name != null && knowsAllNames && tenants.named(name) == null) {
             List<String> names = tenants.all().stream().map(Tenant::name).toList();
             text =
                     "there is no tenant \"%s\"".formatted(name)
                             + (name.length() > SUGGESTED_CHARS_MAX
                                     ? ""
                                     : NameDistance.suggestion(name, names));
+        } else if (name != null && rights.listedAdministrator()) {
+            text =
+                    "this client may not use the tenant \"%s\" directly. Use a certificate of that tenant, or maintain it with a lattice command."
+                            .formatted(name);
         } else if (name != null) {
             text =
                     "this client may not use the tenant \"%s\". Check the name, and use a certificate of that tenant. To maintain other tenants, an administrator must be named, as `lattice cluster close --admin` does."
