@@ -126,8 +126,7 @@ class TenantCommandsTest {
                                 .out())
                 .contains("is erased");
 
-        assertRefused(
-                () -> grown.get(0, "acme", "k"), Status.Code.PERMISSION_DENIED, "may not use");
+        assertRefused(() -> grown.get(0, "acme", "k"), Status.Code.PERMISSION_DENIED, "no tenant");
         for (String group : List.of("g1", "g2")) {
             grown.createTenant("acme", group);
             assertThat(grown.get(0, "acme", "k")).isEmpty();
