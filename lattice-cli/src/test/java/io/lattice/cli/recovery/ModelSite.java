@@ -307,8 +307,6 @@ final class ModelSite {
         if (takeOver) {
             expected.replaced.add(Expectations.ALL);
             expected.entitled = true;
-            // A take-over decides nothing about a tenant that the cluster lacks.
-            expected.disputed &= !served.containsKey(ACME);
         } else if (!expected.entitled && disks.life.equals(oldDisks.life)) {
             expected.disputed = true;
             expected.shortened = true;
@@ -326,7 +324,18 @@ final class ModelSite {
                     .isTrue();
             expected.noteBackup(Served.by(node), node.isBackedUp());
         });
+        if (takeOver) {
+            expected.disputed &= !served.containsKey(ACME) || isNewAndEmpty(ACME);
+        }
         noteBackup(origin);
+    }
+
+    /// A take-over decides nothing about a tenant that the cluster lacks. Nor does it if the name belongs to a new tenant
+    /// without data, which must not hide the backup of the former one.
+    private boolean isNewAndEmpty(String name) {
+        return expected.ended.contains(name)
+                && served.get(name).value().isEmpty()
+                && marks.get(name).getTimeline().isEmpty();
     }
 
     void prune() throws Exception {

@@ -168,6 +168,7 @@ class RecoveryModelTest {
                 "force a stale survivor, take over, prune, roll back",
                 "force a stale survivor, take over, prune, roll back, take over",
                 "restore one, back up, revoke, back up, roll back, prune, back up",
+                "roll back, back up, start empty, take over, restore one, take over",
                 "roll back, take over, prune, roll back",
                 "roll back, take over, prune, roll back, take over",
                 "restore all, back up, prune, roll back",
