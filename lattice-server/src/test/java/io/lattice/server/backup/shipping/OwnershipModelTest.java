@@ -159,7 +159,11 @@ class OwnershipModelTest {
                         .filter(cluster -> cluster.life.equals(life))
                         .findAny()
                         .orElseThrow();
-        List<ShippingCluster> waiting = heirs.stream().filter(ShippingCluster::isRunning).toList();
+        List<ShippingCluster> waiting =
+                heirs.stream()
+                        .filter(ShippingCluster::isRunning)
+                        .filter(heir -> hasOwned(heir) || !isOutdated(heir.mark().getSource()))
+                        .toList();
         if (owner.isRunning() || waiting.isEmpty()) {
             assertThat(found).as("the owner among %s", clusters).isSameAs(owner);
         } else {
@@ -168,9 +172,10 @@ class OwnershipModelTest {
             heirs.remove(found);
             owner = found;
         }
-        // A restored cluster is a copy for good once it has met an owner, or its source has grown.
-        heirs.removeIf(heir ->
-                !hasOwned(heir) && (heir.isRunning() || isOutdated(heir.mark().getSource())));
+        // A restored cluster is a copy for good once it has met an owner. One that has not started
+        // yet is current
+        // again if the cluster that it was restored from gets the location back.
+        heirs.removeIf(heir -> !hasOwned(heir) && heir.isRunning());
     }
 
     private boolean isOutdated(BackupMark.Source source) {
