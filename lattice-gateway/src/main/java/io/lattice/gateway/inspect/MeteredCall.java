@@ -4,7 +4,6 @@ import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -23,7 +22,6 @@ import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.LongMessage;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +35,6 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     private final LoadMeter meter;
     private final String tenant = Tenant.current().name();
-    private final @Nullable Deadline deadline = Context.current().getDeadline();
     private final long beganNanos;
 
     /// The size of a single request that was not counted yet.
@@ -69,7 +66,7 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
                         });
         Context outer = noting.attach();
         try {
-            return new Requests(next.startCall(this, headers));
+            return new Requests(next.startCall(this, headers), headers);
         } finally {
             noting.detach(outer);
         }
@@ -145,8 +142,11 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     }
 
     private final class Requests extends SimpleForwardingServerCallListener<Q> {
-        Requests(Listener<Q> service) {
+        private final Metadata headers;
+
+        Requests(Listener<Q> service, Metadata headers) {
             super(service);
+            this.headers = headers;
         }
 
         @Override
@@ -167,12 +167,8 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         @Override
         public void onCancel() {
             if (pendingBytes.get() != NOT_PENDING) {
-                boolean late =
-                        deadline != null
-                                && GoneClients.hasTimedOut(
-                                        meter.nanos() - beganNanos,
-                                        deadline.timeRemaining(TimeUnit.NANOSECONDS));
-                countFailure(row(), late ? Status.Code.DEADLINE_EXCEEDED : Status.Code.CANCELLED);
+                countFailure(
+                        row(), GoneClients.codeOfCancelled(meter.nanos() - beganNanos, headers));
             }
             super.onCancel();
         }

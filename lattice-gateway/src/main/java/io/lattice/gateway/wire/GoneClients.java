@@ -24,21 +24,21 @@ public final class GoneClients {
 
     private GoneClients() {}
 
-    /// Returns whether a client has cancelled a call because its own timeout has ended. The client's timer starts before the
-    /// request arrives, so its cancellation usually comes just before the server's timer would end the call.
-    public static boolean hasTimedOut(long elapsedNanos, long remainingNanos) {
-        return remainingNanos <= elapsedNanos / ELAPSED_PER_REMAINING;
-    }
-
-    /// Returns the same as [#hasTimedOut(long, long)] for the timeout in a call's headers, if it has one.
-    public static boolean hasTimedOut(long elapsedNanos, Metadata headers) {
+    /// Returns the code under which a call counts that its client has cancelled. That is
+    /// DEADLINE_EXCEEDED if the timeout in the call's headers has nearly ended. The client's timer
+    /// starts before the request arrives, so it usually ends just before the server's.
+    public static Status.Code codeOfCancelled(long elapsedNanos, Metadata headers) {
+        Long timeoutNanos;
         try {
-            Long timeoutNanos = headers.get(GrpcUtil.TIMEOUT_KEY);
-            return timeoutNanos != null && hasTimedOut(elapsedNanos, timeoutNanos - elapsedNanos);
+            timeoutNanos = headers.get(GrpcUtil.TIMEOUT_KEY);
         } catch (IllegalArgumentException malformed) {
             // gRPC has refused such a call, so it never had a timeout.
-            return false;
+            return Status.Code.CANCELLED;
         }
+        return timeoutNanos != null
+                        && timeoutNanos - elapsedNanos <= elapsedNanos / ELAPSED_PER_REMAINING
+                ? Status.Code.DEADLINE_EXCEEDED
+                : Status.Code.CANCELLED;
     }
 
     /// Returns the code under which a call counts. Call it when the call's stream closes.

@@ -184,10 +184,8 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         public void streamClosed(Status status) {
             Status.Code code = GoneClients.code(status, connection);
             long nanos = System.nanoTime() - beganNanos;
-            if (code == Status.Code.CANCELLED
-                    && !method.waits
-                    && GoneClients.hasTimedOut(nanos, headers)) {
-                code = Status.Code.DEADLINE_EXCEEDED;
+            if (code == Status.Code.CANCELLED && !method.waits) {
+                code = GoneClients.codeOfCancelled(nanos, headers);
             }
             method.handled[code.value()].increment();
             if (!method.waits) {
