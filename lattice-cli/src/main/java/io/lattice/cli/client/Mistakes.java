@@ -71,10 +71,7 @@ final class Mistakes {
             return status.getDescription()
                     + "; use a user that has the role root, or a permission for these keys";
         }
-        String lasting = lasting(status);
-        return lasting == null && mentions(status, "Connection reset")
-                ? "the endpoint has reset the connection; check that the node runs, and use an https:// URL and certificates if its port has TLS"
-                : lasting;
+        return lasting(status);
     }
 
     private static boolean has(Status status, Class<? extends Throwable> kind) {

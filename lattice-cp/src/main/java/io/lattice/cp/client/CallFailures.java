@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertPathBuilderException;
+import java.util.List;
 
 /// Describes the failure of a call to an etcd endpoint for an operator.
 public final class CallFailures {
@@ -27,22 +28,29 @@ public final class CallFailures {
                 String.valueOf(status.getDescription()).replaceFirst("\nChannel Pipeline: .*", "");
         Throwable cause = status.getCause();
         if (cause == null) {
-            String advice =
-                    secure
-                            ? ""
-                            : "; if it is running and uses TLS, use an https:// URL and pass certificates";
-            return text.equals("Network closed for unknown reason")
-                    ? "the endpoint has closed the connection" + advice
-                    : text;
+            return text.equals("Network closed for unknown reason") ? closed(secure) : text;
         }
         if (cause instanceof NotSslRecordException
                 || (cause instanceof ClosedChannelException && text.contains("TLS negotiation"))) {
             return "the endpoint has ended the TLS handshake; if it is running without TLS, use an http:// URL";
         }
-        if (Throwables.getCausalChain(cause).stream()
-                .anyMatch(CertPathBuilderException.class::isInstance)) {
+        List<Throwable> causes = Throwables.getCausalChain(cause);
+        if (causes.stream().anyMatch(CertPathBuilderException.class::isInstance)) {
             return "the endpoint's certificate is not signed by the trusted CA";
         }
+        if (causes.stream()
+                .anyMatch(
+                        below -> String.valueOf(below.getMessage()).contains("Connection reset"))) {
+            return closed(secure);
+        }
         return cause.getMessage() == null ? text : text + " (" + cause.getMessage() + ")";
+    }
+
+    /// A port with TLS closes or resets a plain connection, depending on how much it has read.
+    private static String closed(boolean secure) {
+        return "the endpoint has closed the connection"
+                + (secure
+                        ? ""
+                        : "; if it is running and uses TLS, use an https:// URL and pass certificates");
     }
 }

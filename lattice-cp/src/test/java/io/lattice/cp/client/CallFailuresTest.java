@@ -31,6 +31,8 @@ class CallFailuresTest {
                 .endsWith("not signed by the trusted CA");
         assertThat(describe("Network closed for unknown reason", null))
                 .contains("use an https:// URL");
+        assertThat(describe("io exception", new IOException("Connection reset by peer")))
+                .contains("use an https:// URL");
     }
 
     @Test
