@@ -17,6 +17,8 @@ public final class NameDistance {
         // A short word is near to unrelated names.
         int typosMax = Math.min(TYPOS_MAX, (word.length() - 1) / 2);
         return names.stream()
+                // The word may come from a client, so its length must not decide the work.
+                .filter(name -> Math.abs(name.length() - word.length()) <= typosMax)
                 .min(Comparator.comparingInt(name -> between(name, word)))
                 .filter(name -> between(name, word) <= typosMax)
                 .map(". Did you mean \"%s\"?"::formatted)

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Holds the client of one connection, and caches its rights until the manifest changes. Thread-safe.
 final class Connection {
-    /// Bounds the work of finding a similar name for one that a client has sent.
-    private static final int SUGGESTED_CHARS_MAX = 64;
-
     private final Client client;
     private final Administration rules;
 
@@ -46,44 +43,43 @@ final class Connection {
     ///
     /// @param name the tenant that its call names, or null
     Status denial(@Nullable String name, Tenants tenants) {
+        String reason = name == null ? whyNoneChosen(tenants) : whyRefused(name, tenants);
+        return Status.PERMISSION_DENIED.withDescription("lattice: " + reason);
+    }
+
+    private String whyRefused(String name, Tenants tenants) {
+        boolean administrator = rights(tenants).listedAdministrator();
+        boolean knowsAllNames = administrator || client.kind() == Client.Kind.INSECURE;
+        if (knowsAllNames && tenants.named(name) == null) {
+            List<String> names = tenants.all().stream().map(Tenant::name).toList();
+            return "there is no tenant \"%s\"".formatted(name)
+                    + NameDistance.suggestion(name, names);
+        }
+        if (administrator) {
+            return "this client may not use the tenant \"%s\" directly. Use a certificate of that tenant, or maintain it with a lattice command."
+                    .formatted(name);
+        }
+        return "this client may not use the tenant \"%s\". Check the name, and use a certificate of that tenant. To maintain other tenants, an administrator must be named, as `lattice cluster close --admin` does."
+                .formatted(name);
+    }
+
+    private String whyNoneChosen(Tenants tenants) {
         Rights rights = rights(tenants);
         boolean unlisted = rights.permitted().isEmpty() && !rights.listedAdministrator();
-        String text;
-        boolean knowsAllNames =
-                rights.listedAdministrator() || client.kind() == Client.Kind.INSECURE;
-        if (name != null && knowsAllNames && tenants.named(name) == null) {
-            List<String> names = tenants.all().stream().map(Tenant::name).toList();
-            text =
-                    "there is no tenant \"%s\"".formatted(name)
-                            + (name.length() > SUGGESTED_CHARS_MAX
-                                    ? ""
-                                    : NameDistance.suggestion(name, names));
-        } else if (name != null && rights.listedAdministrator()) {
-            text =
-                    "this client may not use the tenant \"%s\" directly. Use a certificate of that tenant, or maintain it with a lattice command."
-                            .formatted(name);
-        } else if (name != null) {
-            text =
-                    "this client may not use the tenant \"%s\". Check the name, and use a certificate of that tenant. To maintain other tenants, an administrator must be named, as `lattice cluster close --admin` does."
-                            .formatted(name);
-        } else if (unlisted && client.isIn(tenants.access().reserved())) {
-            text =
-                    "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list.";
-        } else if (unlisted && tenants.revokes(client.identities())) {
-            text =
-                    "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant.";
-        } else if (unlisted && !rules.isOpen(tenants.access())) {
-            text =
-                    "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list."
-                            .formatted(
-                                    rules.defaultTenantOpen()
-                                            ? "the cluster is closed"
-                                            : "tenants.default_tenant_open is false");
-        } else {
-            text =
-                    "no tenant could be chosen for this client. Name a tenant that it may use in the gRPC metadata lattice-tenant, or with --tenant in a lattice command.";
+        if (unlisted && client.isIn(tenants.access().reserved())) {
+            return "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list.";
         }
-        return Status.PERMISSION_DENIED.withDescription("lattice: " + text);
+        if (unlisted && tenants.revokes(client.identities())) {
+            return "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant.";
+        }
+        if (unlisted && !rules.isOpen(tenants.access())) {
+            return "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list."
+                    .formatted(
+                            rules.defaultTenantOpen()
+                                    ? "the cluster is closed"
+                                    : "tenants.default_tenant_open is false");
+        }
+        return "no tenant could be chosen for this client. Name a tenant that it may use in the gRPC metadata lattice-tenant, or with --tenant in a lattice command.";
     }
 
     /// Returns whether the client may learn about all tenants. One without a certificate counts as unlisted.
