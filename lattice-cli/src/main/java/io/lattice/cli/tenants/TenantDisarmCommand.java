@@ -1,10 +1,12 @@
 package io.lattice.cli.tenants;
 
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.Table;
 import io.lattice.proto.etcdserverpb.AlarmMember;
 import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.etcdserverpb.AlarmResponse;
 import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -48,5 +50,20 @@ final class TenantDisarmCommand extends MaintenanceCommand {
                                 tenant,
                                 ended.getAlarmsCount() == 0 ? "has no" : "no longer has the",
                                 type));
+        if (!corrupt) {
+            warnIfFull(client, tenant);
+        }
+    }
+
+    private void warnIfFull(EtcdClient client, String tenant)
+            throws IOException, InterruptedException {
+        StatusResponse status = client.status();
+        long quota = status.getDbSizeQuota();
+        if (quota > 0 && status.getDbSize() > quota) {
+            err().printf(
+                            "lattice: warning: tenant %s still stores %s, which exceeds its quota of %s. Its writes fail until you free space or raise the quota (docs/free-space.md).%n",
+                            tenant, Table.bytes(status.getDbSize()), Table.limit(quota));
+            err().flush();
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.lattice.it.Http;
 import io.lattice.it.Needs;
 import io.lattice.it.Pace;
 import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
@@ -193,6 +194,23 @@ class SpaceQuotaTest {
                 () -> answer(() -> kv.put(put("a", 10))).equals("OK"),
                 lattice::logTails);
         assertThat(alarms(healing)).isEmpty();
+    }
+
+    @Test
+    void disarmingWarnsOnlyIfTheTenantIsStillFull() {
+        TestCluster lattice = CLUSTERS.plain("disarmed", new LatticeKind(TENANTS), 1);
+        fill(KVGrpc.newBlockingStub(lattice.client(0).channel()));
+
+        assertThat(disarmByCommand(lattice, "default").err()).contains("exceeds its quota of 16");
+        assertThat(disarmByCommand(lattice, "healing").err()).isEmpty();
+        assertThat(disarmByCommand(lattice, "roomy").err()).isEmpty();
+    }
+
+    private static Command.Result disarmByCommand(TestCluster lattice, String tenant) {
+        return Command.lattice(
+                        LIMIT,
+                        List.of("tenant", "disarm", tenant, "--endpoints=" + lattice.clientUrl(0)))
+                .orThrow();
     }
 
     /// Puts until the store is full, and returns the revision then.
