@@ -99,13 +99,15 @@ groups:
           runbook_url: docs/troubleshooting.md#latticemanifestrefused
 
       # Other codes are refusals that clients handle, as for an expired token. Calls that wait also end by their clients' choice.
+      # A call counts when it begins, and its error when it ends, so the share must be limited to 1.
       - alert: LatticeErrorRateHigh
         expr: |
-          (
+          clamp_max(
             sum by (job, instance) (rate(lattice_adapter_etcd_errors_total{
               code=~"UNAVAILABLE|INTERNAL|DATA_LOSS|DEADLINE_EXCEEDED",
               operation!~"watch|lease_keep_alive|lock|campaign|observe|snapshot"}[2m]))
-            / sum by (job, instance) (rate(lattice_adapter_etcd_requests_total[2m])) > 0.01
+            / sum by (job, instance) (rate(lattice_adapter_etcd_requests_total[2m])) > 0.01,
+            1
           ) * on (job, instance) group_left (cluster_name, member) lattice:node
         for: 5m
         labels:

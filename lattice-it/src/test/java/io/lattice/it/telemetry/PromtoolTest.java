@@ -320,6 +320,28 @@ class PromtoolTest {
     }
 
     @Test
+    void theShareOfErrorsIsAtMostOne() throws IOException {
+        assertRules(
+                """
+                - interval: 1m
+                  input_series:
+                    - {series: 'lattice_adapter_etcd_requests_total{job="a",instance="n1",operation="put"}', values: 99+1x9}
+                    - {series: 'lattice_adapter_etcd_errors_total{job="a",instance="n1",operation="put",code="INTERNAL"}', values: 0+5x9}
+                  alert_rule_test:
+                    - alertname: LatticeErrorRateHigh
+                      eval_time: 8m
+                      exp_alerts:
+                        - exp_labels: {job: a, instance: n1, member: n1, cluster_name: kv, severity: warning}
+                          exp_annotations:
+                            summary: Node n1 of kv fails 100% of its calls
+                            description: >-
+                              Look up the operations and status codes in the metric lattice_adapter_etcd_errors_total,
+                              and the errors' texts in the clients' logs.
+                            runbook_url: docs/troubleshooting.md#latticeerrorratehigh
+                """);
+    }
+
+    @Test
     void everyAlertHasATileAndASectionOfTheManual() throws IOException {
         List<String> alerts =
                 Pattern.compile("- alert: (\\w+)")
