@@ -173,8 +173,7 @@ class OwnershipModelTest {
             owner = found;
         }
         // A restored cluster is a copy for good once it has met an owner. One that has not started
-        // yet is current
-        // again if the cluster that it was restored from gets the location back.
+        // yet is current again if the cluster that it was restored from gets the location back.
         heirs.removeIf(heir -> !hasOwned(heir) && heir.isRunning());
     }
 
