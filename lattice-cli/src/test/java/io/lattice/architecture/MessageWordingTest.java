@@ -55,6 +55,7 @@ class MessageWordingTest {
                     "larger than max",
                     // These are the operating system's and RocksDB's.
                     "Connection refused",
+                    "Connection reset",
                     "No space left",
                     "No such file",
                     "Too many open files",
