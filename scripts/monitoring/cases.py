@@ -263,7 +263,8 @@ def lagging_node(release: Release) -> Steps:
     release.delay_fsyncs(VICTIM, 0)
 
 
-@case("StoreDamaged", "CannotLinearize")
+# The calls that make a node read its damaged table fail, so this case and the next may raise its error rate.
+@case("StoreDamaged", "CannotLinearize ErrorRateHigh")
 def damaged_store(release: Release) -> Steps:
     """A sector of a table is overwritten on a node without self-repair."""
     release.variables["LATTICE_RAFT_SELF_REPAIR"] = "false"
@@ -276,7 +277,7 @@ def damaged_store(release: Release) -> Steps:
         release.restart(VICTIM)
 
 
-@case("DiskFailing StoreDamaged", "CannotLinearize")
+@case("DiskFailing StoreDamaged", "CannotLinearize ErrorRateHigh")
 def damaged_twice(release: Release) -> Steps:
     """A sector is overwritten, and another one after the repair."""
     yield
