@@ -55,15 +55,21 @@ final class TenantDisarmCommand extends MaintenanceCommand {
         }
     }
 
-    private void warnIfFull(EtcdClient client, String tenant)
-            throws IOException, InterruptedException {
-        StatusResponse status = client.status();
-        long quota = status.getDbSizeQuota();
-        if (quota > 0 && status.getDbSize() > quota) {
+    /// The alarm is cleared by now, so a failure to get the size does not fail the command.
+    private void warnIfFull(EtcdClient client, String tenant) throws InterruptedException {
+        try {
+            StatusResponse status = client.status();
+            long quota = status.getDbSizeQuota();
+            if (quota > 0 && status.getDbSize() > quota) {
+                err().printf(
+                                "lattice: warning: tenant %s still stores %s, which exceeds its quota of %s. Its writes fail until you free space or raise the quota (docs/free-space.md).%n",
+                                tenant, Table.bytes(status.getDbSize()), Table.limit(quota));
+            }
+        } catch (IOException e) {
             err().printf(
-                            "lattice: warning: tenant %s still stores %s, which exceeds its quota of %s. Its writes fail until you free space or raise the quota (docs/free-space.md).%n",
-                            tenant, Table.bytes(status.getDbSize()), Table.limit(quota));
-            err().flush();
+                            "lattice: warning: tenant %s has no NOSPACE alarm now, but its size could not be checked afterwards. Run `lattice tenant list` to see whether it is within its quota. Cause: %s%n",
+                            tenant, e.getMessage());
         }
+        err().flush();
     }
 }
