@@ -11,6 +11,7 @@ import io.lattice.proto.console.NodeView;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.MemberReport;
 import io.lattice.proto.inspect.NodeReport;
+import io.lattice.proto.inspect.UnstartedMember;
 import io.lattice.raft.RefusalCause;
 import io.lattice.server.time.Durations;
 import io.lattice.statemachine.txn.Refusal;
@@ -57,6 +58,7 @@ final class Findings {
         view.getGroupsList().forEach(found::checkLeader);
         view.getTenantsList().forEach(tenants::checkAlarms);
         view.getNodesList().forEach(found::checkNode);
+        view.getGroupsList().forEach(found::checkUnstartedMembers);
         answers.forEach(found::checkAnswer);
         tenants.checkProtection(reports);
         vitals.checkOthers();
@@ -240,6 +242,16 @@ final class Findings {
                     "Node %s is %s log entries behind."
                             .formatted(name, Table.count(node.getLagEntries())),
                     "It may be catching up. If the number does not fall, check its disk and its network.");
+        }
+    }
+
+    private void checkUnstartedMembers(GroupReport group) {
+        for (UnstartedMember member : group.getUnstartedMembersList()) {
+            findings.warning(
+                    "A member was added at %s, but its node has not joined the cluster. It has no copy of the data and no vote."
+                            .formatted(String.join(" and ", member.getPeerUrlsList())),
+                    "Start the node. If it runs, check its log, and that its Raft port has this address. To cancel the addition, run `etcdctl member remove %x` (docs/change-members.md)."
+                            .formatted(member.getId()));
         }
     }
 

@@ -52,7 +52,7 @@ final class EtcdMembers implements AutoCloseable {
         return scheme + "://127.0.0.1:" + peerPorts.get(member);
     }
 
-    private String client(int member) {
+    String client(int member) {
         return "http://127.0.0.1:" + clientPorts.get(member);
     }
 

@@ -127,6 +127,36 @@ class RunbooksTest {
     }
 
     @Test
+    void statusWarnsOfAnAddedMemberUntilItIsRemovedOrHasJoined() {
+        members.start(0, "a", "a=" + members.peer(0));
+        members.await(0, "member", "add", "b", "--learner", "--peer-urls=" + members.peer(1));
+        String warning = "A member was added at " + members.peer(1);
+        assertThat(status()).contains(warning);
+
+        String advisedId = status().replaceFirst("(?s).*`etcdctl member remove (\\w+)`.*", "$1");
+        members.await(0, "member", "remove", advisedId);
+        assertThat(status()).doesNotContain(warning);
+
+        members.await(0, "member", "add", "b", "--learner", "--peer-urls=" + members.peer(1));
+        assertThat(status()).contains(warning);
+        members.start(1, "b", cluster("a", "b"), EXISTING);
+        Await.until(
+                "the warning ends",
+                EtcdMembers.LIMIT,
+                () -> {
+                    String status = status();
+                    return status.contains("g1 learner") && !status.contains(warning);
+                },
+                this::status);
+    }
+
+    private String status() {
+        return Command.lattice(
+                        EtcdMembers.LIMIT, List.of("status", "--endpoints=" + members.client(0)))
+                .out();
+    }
+
+    @Test
     void aRestoredMemberSaysHowToServeAloneAndDoes() {
         members.start(0, "a", cluster("a", "b"), FORCE);
         members.await(0, "put", "k", "saved");

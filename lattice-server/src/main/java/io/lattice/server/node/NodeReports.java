@@ -16,6 +16,7 @@ import io.lattice.proto.inspect.MemberReport;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.NodeReportRequest;
 import io.lattice.proto.inspect.TenantReport;
+import io.lattice.proto.inspect.UnstartedMember;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.peer.NameRecord;
@@ -33,6 +34,7 @@ import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.mvcc.KeyRange;
@@ -312,12 +314,25 @@ final class NodeReports implements ViewExchange.Source {
                         report.setRepairedSeconds(
                                 Math.max(0, Duration.between(at, Instant.now()).toSeconds())));
         return report.setName(probe.group().name())
+                .addAllUnstartedMembers(unstartedMembers(raft.agreedMembers(), probe.members()))
                 .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
                 .setTerm(raft.view().term())
                 .setFeatureLevel(raft.featureLevel())
                 .setAppliedIndex(raft.view().appliedIndex())
                 .setDurability(probe.group().member().durability().name().toLowerCase(Locale.ROOT))
                 .build();
+    }
+
+    private static List<UnstartedMember> unstartedMembers(
+            AgreedMembers agreed, List<GroupHandle.Member> joined) {
+        return agreed.vacant().stream()
+                .filter(added -> joined.stream().noneMatch(member -> member.takes(added, agreed)))
+                .map(added ->
+                        UnstartedMember.newBuilder()
+                                .setId(added.getId())
+                                .addAllPeerUrls(added.getPeerUrlsList())
+                                .build())
+                .toList();
     }
 
     private static Map<String, PublishMember> published(GroupHandle raft) {
