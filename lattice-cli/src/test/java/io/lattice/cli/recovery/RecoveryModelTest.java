@@ -171,6 +171,7 @@ class RecoveryModelTest {
                 "roll back, back up, start empty, take over, restore one, take over",
                 "roll back, take over, prune, roll back",
                 "roll back, take over, prune, roll back, take over",
+                "restore all, back up, roll back, prune, restore one earlier, back up, force a current survivor, back up",
                 "restore all, back up, prune, roll back",
                 "restore all, back up, prune, roll back, take over"
             })

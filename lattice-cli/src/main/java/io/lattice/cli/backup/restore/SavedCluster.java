@@ -109,8 +109,7 @@ public record SavedCluster(
         if (owners.cameBy(Owners.Way.RETURNED) || !owners.contenders().isEmpty()) {
             for (String life :
                     Iterables.concat(
-                            List.of(owners.lives().getLast(), owners.owner()),
-                            owners.contenders())) {
+                            List.of(owners.replacement(), owners.owner()), owners.contenders())) {
                 lives.add(new Selection(life, Set.of(), false));
             }
         }

@@ -39,7 +39,8 @@ public final class Owners {
     public enum Way {
         /// The location had no owner, or its owner was gone.
         BEGAN,
-        /// The life had written here before, and the one that had succeeded it was gone.
+        /// The life had written here before, and the one that had succeeded it was gone. A life that
+        /// succeeds such an owner without a restore has this way too.
         RETURNED,
         /// An administrator has decided it.
         TOOK
@@ -154,6 +155,15 @@ public final class Owners {
             next = parents.getOrDefault(next, "");
         }
         return others;
+    }
+
+    /// Returns the newest life that the owner has got the location back from, or else the newest of all.
+    public String replacement() {
+        Set<String> displaced = cameBy(Way.RETURNED) ? besides(owner()) : Set.of();
+        return lives().reversed().stream()
+                .filter(displaced::contains)
+                .findFirst()
+                .orElseGet(lives()::getLast);
     }
 
     /// Returns whether an administrator has given the location away since a life last owned it.

@@ -49,22 +49,25 @@ record Descent(ObjectStore store, List<HostedTenant> tenants) {
         return tenants.stream().anyMatch(tenant -> tenant.state().backup().getSource().getCopy());
     }
 
-    /// Returns some of the saved data that this cluster would hide as the owner.
-    List<SavedData> lacking(Set<String> displaced) throws IOException {
+    /// Returns whether a restore has made this cluster, and not a force, a promotion or an import.
+    boolean isFromRestore() {
         List<BackupMark.Source> sources =
                 tenants.stream()
                         .map(tenant -> tenant.state().backup().getSource())
                         .filter(source -> !source.getTimeline().isEmpty())
                         .toList();
-        boolean restored =
-                !sources.isEmpty()
-                        && sources.stream().allMatch(source -> source.getForcedRevision() == 0);
+        return !sources.isEmpty()
+                && sources.stream().allMatch(source -> source.getForcedRevision() == 0);
+    }
+
+    /// Returns some of the saved data that this cluster would hide as the owner.
+    List<SavedData> lacking(Set<String> displaced) throws IOException {
         List<SavedData> lacking = new ArrayList<>();
         Task.map(
                         recent(tenants.stream().filter(tenant -> !tenant.isCatalog())),
                         tenant -> Optional.ofNullable(hiddenBy(tenant, displaced)))
                 .forEach(hidden -> hidden.ifPresent(lacking::add));
-        SavedData catalog = restored && !hasCatalog() ? null : lackingCatalog(displaced);
+        SavedData catalog = isFromRestore() && !hasCatalog() ? null : lackingCatalog(displaced);
         if (catalog != null) {
             lacking.addFirst(catalog);
         }

@@ -291,7 +291,7 @@ final class Ownership {
         List<BackupMark> continued = descent().continued();
         if (continued.stream().anyMatch(own -> owner.isEmpty() || own.getLife().equals(owner))) {
             // This cluster has been upgraded, or this group has outlived its first group.
-            beginTerm(mark, owner, Owners.Way.BEGAN);
+            beginTerm(mark, owner, inheritedWay());
         } else if (!continued.isEmpty()) {
             comeBack(mark, continued.getFirst().getLife(), askedNanos);
         } else if (!owners.claimsOf(life).isEmpty() || descent().isRestored()) {
@@ -329,7 +329,10 @@ final class Ownership {
             }
             Owners.Claim unanswered = awaitClaim(mark, false);
             if (!descent().hasOriginalGoneOn()) {
-                beginTerm(mark, owners.owner(), Owners.Way.BEGAN);
+                beginTerm(
+                        mark,
+                        owners.owner(),
+                        descent().isFromRestore() ? Owners.Way.BEGAN : inheritedWay());
                 return;
             }
             Owners.deny(store, unanswered);
@@ -337,6 +340,12 @@ final class Ownership {
         throw NotOwnerException.refused(
                 owners.owner(),
                 "which was still running after this cluster was created from its data");
+    }
+
+    /// A restore makes the operator choose between an owner that has returned and the life that had replaced it. Any other
+    /// successor of that owner inherits the open question. Otherwise restores would ignore the other life's data unasked.
+    private Owners.Way inheritedWay() {
+        return owners.cameBy(Owners.Way.RETURNED) ? Owners.Way.RETURNED : Owners.Way.BEGAN;
     }
 
     /// Gets the location back from a life that has mistaken this one for dead, once that life is gone.

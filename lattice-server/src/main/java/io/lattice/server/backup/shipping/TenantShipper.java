@@ -242,6 +242,10 @@ final class TenantShipper {
             beginChain(tenant, state.backup().getTimeline());
         }
         shipIfDue(tenant);
+        if (state.backup().getTimeline().isEmpty() && rivalry.returned()) {
+            // Only now is there a timeline to compare with those of the displaced lives.
+            upkeep.checkOtherTimelines(shipping.ownership());
+        }
     }
 
     /// A timeline that is gone while a later one exists was pruned, so these disks are older than the backup. A take-over

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -249,6 +250,35 @@ class OwnershipModelTest {
         forced.takeOver();
         settle();
         assertThat(forced).matches(ShippingCluster::isSaved, "has saved everything");
+    }
+
+    @Test
+    void aForceDoesNotSettleTheConflictOfAnOwnerThatHasReturned() throws Exception {
+        random = new SplittableRandom(1);
+        owner.write();
+        settle();
+        ShippingCluster replacement = add(owner.restore(false));
+        owner.kill();
+        replacement.start();
+        settle();
+        replacement.write();
+        settle();
+        replacement.kill();
+        owner.start();
+        settle();
+        assertThat(owner.mark().getConflict()).contains("--take-over");
+
+        ShippingCluster forced = add(owner.force());
+        owner.kill();
+        forced.start();
+        settle();
+
+        assertThat(forced).matches(ShippingCluster::isSaved, "has saved everything");
+        assertThat(forced.mark().getConflict()).contains("--take-over");
+        assertThat(Owners.list(site.open()).replacement()).isEqualTo(replacement.life);
+        forced.takeOver();
+        settle();
+        assertThat(HostedTenant.problem(forced.mark())).isEmpty();
     }
 
     private void writeAndSaveSome() throws InterruptedException {
