@@ -4,7 +4,6 @@ import io.lattice.proto.command.CommandBatch;
 import io.lattice.raft.log.DelayedSync;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.read.ApplyWait;
-import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.metrics.Count;
@@ -34,7 +33,6 @@ final class ApplyEvents implements ApplyListener {
 
     private final String group;
     private final Proposer proposer;
-    private final ReadIndex readIndex;
     private final ApplyWait applyWait;
     private final DelayedSync log;
     private final BiConsumer<String, Throwable> fatal;
@@ -55,14 +53,12 @@ final class ApplyEvents implements ApplyListener {
     ApplyEvents(
             String group,
             Proposer proposer,
-            ReadIndex readIndex,
             ApplyWait applyWait,
             DelayedSync log,
             Runnable active,
             BiConsumer<String, Throwable> fatal) {
         this.group = group;
         this.proposer = proposer;
-        this.readIndex = readIndex;
         this.applyWait = applyWait;
         this.log = log;
         this.active = active;
@@ -157,7 +153,6 @@ final class ApplyEvents implements ApplyListener {
     public void logSyncing(long last) throws IOException {
         active.run();
         log.flushing(last);
-        readIndex.recordCommitIndex();
     }
 
     @Override

@@ -35,7 +35,7 @@ interface ClosedGroup extends PeerServer.Handler {
     }
 
     @Override
-    default void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
+    default void readIndex(Consumer<OptionalLong> callback) {
         callback.accept(OptionalLong.empty());
     }
 

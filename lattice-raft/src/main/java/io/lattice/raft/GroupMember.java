@@ -146,12 +146,10 @@ public final class GroupMember {
         proposer.measureDistanceBy(() -> appenders.roundTripNanos(view.voters()));
         appenders.onStored(answers::stored);
         ReadIndex readIndex = new ReadIndex(view, members, applyWait, pauses, this::diverged);
-        appenders.beforeCommit(readIndex::recordCommitIndex);
         ApplyEvents applyEvents =
                 new ApplyEvents(
                         group.name(),
                         proposer,
-                        readIndex,
                         applyWait,
                         log.syncs(),
                         host.active(),

@@ -75,10 +75,9 @@ final class PeerRequestHandler implements PeerServer.Handler {
     }
 
     @Override
-    public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
+    public void readIndex(Consumer<OptionalLong> callback) {
         handle.readIndex()
-                .confirmLeadership(
-                        ageNanos, System.nanoTime() + requestTimeout.toNanos(), callback);
+                .confirmLeadership(System.nanoTime() + requestTimeout.toNanos(), callback);
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryCalls;
 import io.lattice.gateway.unary.UnaryMethods;
 import io.lattice.gateway.wire.ClientAddresses;
-import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.RoomyAllocator;
 import io.lattice.gateway.wire.StreamWarnings;
 import io.netty.buffer.ByteBuf;
@@ -51,7 +50,6 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     public void handlerAdded(ChannelHandlerContext ctx) {
 
         ctx.channel().config().setAllocator(new RoomyAllocator(ctx.alloc()));
-        ctx.pipeline().addFirst(ReadTime.HANDLER);
         PortTls material = port.listeners().tlsOf(ctx.channel());
         if (material == null) {
             handshaken = true;

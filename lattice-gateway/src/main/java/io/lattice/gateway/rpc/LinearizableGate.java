@@ -8,7 +8,6 @@ import io.lattice.raft.write.ProposalFailure;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Decides when a linearizable request may be served. Three conditions must hold: this node's
@@ -89,31 +88,6 @@ public final class LinearizableGate {
         } else {
             readIndex.await(deadline, applied, failed);
         }
-    }
-
-    /// Waits like [#await], for a watch without a start revision.
-    ///
-    /// @param arrivalNanos a time by which the client's request had arrived
-    /// @param ready receives a log index that covers everything acknowledged before that time
-    public void awaitMoment(
-            long arrivalNanos, LongConsumer ready, Consumer<StatusRuntimeException> refused) {
-        StatusRuntimeException refusal = linearizable();
-        if (refusal != null) {
-            refused.accept(refusal);
-            return;
-        }
-        readIndex.awaitMoment(
-                arrivalNanos,
-                System.nanoTime() + timeout.toNanos(),
-                index -> {
-                    StatusRuntimeException late = linearizable();
-                    if (late == null) {
-                        ready.accept(index);
-                    } else {
-                        refused.accept(late);
-                    }
-                },
-                failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
     }
 
     /// Waits like [#await], but ignores the age of the manifest.

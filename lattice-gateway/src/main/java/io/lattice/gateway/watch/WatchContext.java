@@ -43,8 +43,7 @@ public record WatchContext(
         ///
         /// @param now whether the watch starts at the time of this call rather than at a given
         ///     revision
-        /// @param ready called on success; if `now` is true, it receives the log index that covers
-        ///     all previously acknowledged writes
+        /// @param ready called on success, with the revision that this node had at the time of this call
         void await(boolean now, LongConsumer ready, Consumer<StatusRuntimeException> failed);
     }
 

@@ -30,14 +30,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves the create, cancel and progress requests of one watch stream, in order. A create request
 /// waits until this node has applied all writes acknowledged before the request arrived. Otherwise
-/// the watch could report such a write as a later event, or report history that an acknowledged
-/// compaction has removed. Subsequent requests queue behind it. When too many requests or responses
+/// the watch could report history that an acknowledged compaction has removed, or wait for ever on a
+/// node that is cut off. Subsequent requests queue behind it. When too many requests or responses
 /// are queued, the stream stops reading requests. Used only on the stream's event loop.
 ///
-/// A client may write without waiting for its watch to be created. A watch without a start revision
-/// therefore starts at the log position at which it was requested, not at this node's position
-/// after the wait. The watch hub, which distributes applied changes to the streams, retains the
-/// events in between.
+/// A client may write without waiting for its watch to be created. As in etcd, a watch without a
+/// start revision therefore starts after the revision that this node had when the request arrived,
+/// not after the one that it has after the wait.
 final class WatchRequests {
     /// Limit on the requests that wait for the fence (the read barrier).
     private static final int WAITING_MAX = 1_024;
@@ -87,7 +86,7 @@ final class WatchRequests {
         /// The reason why a create request got no slot.
         private @Nullable Status refusal;
 
-        /// For a create request that is ready, the log index after which its events start. Ignored
+        /// For a create request that is ready, the revision after which its events start. Ignored
         /// if the request has a start revision.
         private long begin;
 

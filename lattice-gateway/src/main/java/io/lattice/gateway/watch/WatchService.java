@@ -20,7 +20,6 @@ import io.lattice.gateway.rpc.Headers;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.PackedMessages;
-import io.lattice.gateway.wire.ReadTime;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
@@ -62,7 +61,7 @@ public final class WatchService implements BindableService {
                                 keyspace,
                                 () -> group.store().view(),
                                 headers::at,
-                                fence(gate),
+                                fence(group, keyspace, gate),
                                 history.of(keyspace),
                                 memory.of(keyspace),
                                 watchers.of(keyspace),
@@ -71,12 +70,14 @@ public final class WatchService implements BindableService {
 
     /// Returns the read barrier for watch creation. A watch with a start revision is served
     /// regardless of the age of the manifest (the configuration cached from the control plane).
-    private static WatchContext.Fence fence(LinearizableGate gate) {
+    private static WatchContext.Fence fence(
+            GroupHandle group, int keyspace, LinearizableGate gate) {
         return (now, ready, failed) -> {
+            long revision = group.keyspace(keyspace).revision();
             if (now) {
-                gate.awaitMoment(ReadTime.nanos(), ready, failed);
+                gate.await(() -> ready.accept(revision), failed);
             } else {
-                gate.awaitApplied(() -> ready.accept(Long.MAX_VALUE), failed);
+                gate.awaitApplied(() -> ready.accept(revision), failed);
             }
         };
     }

@@ -132,13 +132,13 @@ class WatchStreamTest {
         passFences(Long.MAX_VALUE);
     }
 
-    /// @param index of the log up to which everything was acknowledged before the watches were asked for
-    private void passFences(long index) throws Exception {
+    /// @param revision the node's revision when the watches were asked for
+    private void passFences(long revision) throws Exception {
         while (Boolean.TRUE.equals(
                 onLoop(() -> {
                     LongConsumer waits = fence.poll();
                     if (waits != null) {
-                        waits.accept(index);
+                        waits.accept(revision);
                     }
                     return waits != null;
                 }))) {
@@ -378,7 +378,7 @@ class WatchStreamTest {
     }
 
     @Test
-    void aWatchBeginsWhereTheLogStoodWhenItWasAskedFor(@TempDir Path directory) throws Exception {
+    void aWatchBeginsWhereTheNodeStoodWhenItWasAskedFor(@TempDir Path directory) throws Exception {
         try (StateStore store = openStore(directory)) {
             open(3);
             send(1, create(0));
@@ -386,14 +386,13 @@ class WatchStreamTest {
             apply(store, 4, put());
             apply(store, 5, put());
 
-            passFences(3);
+            passFences(4);
 
             List<WatchResponse> all = received();
             assertThat(all.getFirst().getCreated()).isTrue();
-            assertThat(all.getFirst().getHeader().getRevision())
-                    .as("what was acknowledged elsewhere before it was asked for")
-                    .isEqualTo(5);
-            assertThat(all.stream().flatMap(r -> revisions(r).stream())).containsExactly(6L, 7L);
+            assertThat(all.getFirst().getHeader().getRevision()).isEqualTo(4);
+            assertThat(all.stream().flatMap(r -> revisions(r).stream()))
+                    .containsExactly(5L, 6L, 7L);
         }
     }
 

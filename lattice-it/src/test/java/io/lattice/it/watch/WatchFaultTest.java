@@ -313,14 +313,14 @@ class WatchFaultTest {
     }
 
     @Test
-    void aWatchFromNowOnANodeThatWasPausedStartsBehindWhatWasAcknowledgedMeanwhile() {
+    void aWatchFromNowOnANodeThatWasPausedGetsEveryWriteAfterItsCreatedRevision() {
         cluster = CLUSTERS.plain("now", new LatticeKind(), 3);
-        startsBehind(cluster.makeLeader(0), 1);
-        startsBehind(0, cluster.makeLeader(1));
+        missesNothing(cluster.makeLeader(0), 1);
+        missesNothing(0, cluster.makeLeader(1));
     }
 
     /// A request to watch waits in the paused node's socket until it runs again, and doesn't know what has happened.
-    private void startsBehind(int paused, int other) {
+    private void missesNothing(int paused, int other) {
         ManagedChannel channel = cluster.client(paused).channel();
         try (WatchRecorder before = WatchRecorder.open(channel);
                 WatchRecorder stream = WatchRecorder.open(channel)) {
@@ -347,11 +347,14 @@ class WatchFaultTest {
             stream.await("its creation", r -> !r.responses().isEmpty());
             WatchResponse created = stream.responses().getFirst();
             assertThat(created.getCreated()).isTrue();
-            assertThat(created.getHeader().getRevision()).isGreaterThanOrEqualTo(acknowledged[0]);
             cluster.awaitReady();
             long after = put(other);
-            stream.await("what comes after", r -> !r.events(0).isEmpty());
-            assertThat(stream.events(0).getFirst().getKv().getModRevision()).isEqualTo(after);
+            stream.await(
+                    "what comes after",
+                    r -> r.events(0).stream().anyMatch(it -> it.getKv().getModRevision() == after));
+            assertThat(stream.events(0))
+                    .extracting(event -> event.getKv().getModRevision())
+                    .startsWith(created.getHeader().getRevision() + 1);
         }
     }
 

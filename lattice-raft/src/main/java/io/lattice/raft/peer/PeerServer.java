@@ -51,9 +51,7 @@ public final class PeerServer {
 
         /// Responds with the read index, up to which a follower must have applied the log. Responds
         /// with empty if this node cannot prove that it leads.
-        ///
-        /// @param ageNanos the index may omit writes that were acknowledged within this time
-        void readIndex(long ageNanos, Consumer<OptionalLong> callback);
+        void readIndex(Consumer<OptionalLong> callback);
 
         /// Appends a follower's proposal to the log.
         void forward(ForwardRequest request, Consumer<ForwardReply> callback);
@@ -137,14 +135,12 @@ public final class PeerServer {
                     }
                 }
                 case READ_INDEX ->
-                        handler.readIndex(
-                                request.getReadIndex().getAgeNanos(),
-                                index ->
-                                        send(
-                                                reply.setReadIndex(
-                                                        ReadIndexReply.newBuilder()
-                                                                .setConfirmed(index.isPresent())
-                                                                .setIndex(index.orElse(0)))));
+                        handler.readIndex(index ->
+                                send(
+                                        reply.setReadIndex(
+                                                ReadIndexReply.newBuilder()
+                                                        .setConfirmed(index.isPresent())
+                                                        .setIndex(index.orElse(0)))));
                 case FORWARD ->
                         handler.forward(
                                 request.getForward(),

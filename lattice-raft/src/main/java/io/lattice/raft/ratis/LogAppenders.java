@@ -27,8 +27,6 @@ public final class LogAppenders {
     /// Runs whenever a follower may have stored more entries.
     private volatile Runnable stored = () -> {};
 
-    private volatile Runnable committing = () -> {};
-
     /// Creates an empty set of appenders.
     ///
     /// @param teller sends commit notifications to the followers
@@ -43,13 +41,6 @@ public final class LogAppenders {
     /// @param told the callback; must not block
     public void onStored(Runnable told) {
         stored = told;
-    }
-
-    /// Sets the callback that runs before a follower's response may advance the commit index.
-    ///
-    /// @param callback must not block
-    public void beforeCommit(Runnable callback) {
-        committing = callback;
     }
 
     /// Returns the index up to which all voters have the log on disk, as far as this node knows as
@@ -91,14 +82,7 @@ public final class LogAppenders {
     /// Creates the appender for a follower and remembers it.
     PushingAppender add(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
         PushingAppender appender =
-                new PushingAppender(
-                        server,
-                        state,
-                        follower,
-                        teller,
-                        () -> committing.run(),
-                        () -> stored.run(),
-                        fatal);
+                new PushingAppender(server, state, follower, teller, () -> stored.run(), fatal);
         String raftId = follower.getId().toString();
         newest.put(raftId, appender);
         return appender;

@@ -77,7 +77,6 @@ final class PushingAppender extends LogAppenderBase {
 
     private final String follower;
     private final CommitTeller teller;
-    private final Runnable committing;
     private final Runnable stored;
     private final BiConsumer<String, Throwable> fatal;
     private final GrpcServerMetrics metrics;
@@ -122,7 +121,6 @@ final class PushingAppender extends LogAppenderBase {
 
     /// Called under the server's lock.
     ///
-    /// @param committing is called before a response may advance the commit index; must not block
     /// @param stored is called whenever the follower may have stored more; must not block
     /// @param fatal ends the process if the log is damaged, so that another member serves the follower
     PushingAppender(
@@ -130,13 +128,11 @@ final class PushingAppender extends LogAppenderBase {
             LeaderState state,
             FollowerInfo info,
             CommitTeller teller,
-            Runnable committing,
             Runnable stored,
             BiConsumer<String, Throwable> fatal) {
         super(server, state, info);
         this.follower = info.getId().toString();
         this.teller = teller;
-        this.committing = committing;
         this.stored = stored;
         this.fatal = fatal;
         this.metrics = new GrpcServerMetrics(server.getMemberId().toString());
@@ -276,7 +272,6 @@ final class PushingAppender extends LogAppenderBase {
         metrics.onRequestSuccess(follower, response.getIsHearbeat());
         getLeaderState().onFollowerCommitIndex(info, response.getFollowerCommit());
         if (info.updateMatchIndex(response.getMatchIndex())) {
-            committing.run();
             DirectCommit.afterResponse(getServer(), getLeaderState(), info);
         }
         stored.run();

@@ -18,7 +18,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,10 +75,6 @@ public final class ReadIndex {
     /// The delay after which a round also asks the voters that it did not need at first.
     static final long HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /// A round for an urgent read starts immediately only if fewer than this many rounds are in
-    /// flight.
-    private static final int BESIDE_MAX = 4;
-
     /// The maximum number of reads that may wait for the next round.
     private static final int WAITING_MAX = 100_000;
 
@@ -88,8 +83,6 @@ public final class ReadIndex {
     private final ApplyWait applyWait;
     private final Pauses pauses;
     private final Consumer<String> diverged;
-    private final CommitHistory history = new CommitHistory();
-    private final StartCorrection correction;
 
     /// The voter that most recently completed a quorum. It is asked first.
     private volatile String quickest = "";
@@ -114,7 +107,6 @@ public final class ReadIndex {
         this.peers = peers;
         this.applyWait = applyWait;
         this.pauses = pauses;
-        this.correction = new StartCorrection(raft, peers, pauses);
     }
 
     /// Runs `ready` when every write that was acknowledged before this call is visible on this
@@ -124,10 +116,8 @@ public final class ReadIndex {
                 new WaitingRead(
                         deadlineNanos,
                         false,
-                        null,
                         index -> applyWait.await(index, deadlineNanos, ready, failed),
-                        failed),
-                false);
+                        failed));
     }
 
     /// Waits like [#await], for a read that [#giveBack] may end.
@@ -150,87 +140,19 @@ public final class ReadIndex {
         applyWait.giveBack();
     }
 
-    /// Waits like [#await], for an operation such as a watch that starts with this call and must
-    /// miss no later write. It provides an index that covers the writes acknowledged before, and as
-    /// few later writes as possible.
-    ///
-    /// A leader takes its commit index immediately. A follower requests an index without waiting
-    /// for another round to end, unless several rounds are in flight, and then corrects it
-    /// ([StartCorrection]).
-    ///
-    /// @param arrivalNanos a time by which the client's request had arrived
-    /// @param ready receives the index once it is applied on this node
-    public void awaitMoment(
-            long arrivalNanos,
-            long deadlineNanos,
-            LongConsumer ready,
-            Consumer<ProposalFailure> failed) {
-        WaitingRead.Committed now = committedAt(arrivalNanos);
-        LongConsumer start =
-                index -> applyWait.await(index, deadlineNanos, () -> ready.accept(index), failed);
-        join(
-                new WaitingRead(
-                        deadlineNanos,
-                        false,
-                        now,
-                        now == null ? correction.onArrival(arrivalNanos, start) : start,
-                        failed),
-                now == null);
-    }
-
-    /// Records the commit index if this node leads. Call it just before the index may advance.
-    public void recordCommitIndex() {
-        long nanos = pauses.nanos();
-        WaitingRead.Committed now = committed();
-        if (now != null) {
-            history.add(nanos, now);
-        }
-    }
-
-    /// Returns this node's term and commit index if it leads, or null otherwise. The value becomes
-    /// valid when a round that starts later confirms the term, because no other leader can have
-    /// acknowledged anything until then.
-    private WaitingRead.@Nullable Committed committed() {
-        long term = raft.term();
-        return raft.isReadyLeader() && raft.term() == term
-                ? new WaitingRead.Committed(term, raft.committedIndex())
-                : null;
-    }
-
-    /// Returns the value of [#committed()] as of a recent time.
-    private WaitingRead.@Nullable Committed committedAt(long nanos) {
-        WaitingRead.Committed now = committed();
-        WaitingRead.Committed earlier = now == null ? null : history.firstSince(nanos);
-        return earlier == null ? now : earlier;
-    }
-
     /// Confirms this node's own leadership, for example for a follower's read. The callback
     /// receives the read index, or empty if leadership was not confirmed.
     public void confirmLeadership(long deadlineNanos, Consumer<OptionalLong> callback) {
-        confirmLeadership(0, deadlineNanos, callback);
-    }
-
-    /// Confirms leadership like [#confirmLeadership(long, Consumer)], with an index that may omit
-    /// the most recent writes.
-    ///
-    /// @param ageNanos the index covers the writes that were acknowledged at least this long ago
-    public void confirmLeadership(
-            long ageNanos, long deadlineNanos, Consumer<OptionalLong> callback) {
-
         join(
                 new WaitingRead(
                         deadlineNanos,
                         true,
-                        ageNanos > 0 ? committedAt(pauses.nanos() - ageNanos) : committed(),
                         index -> callback.accept(OptionalLong.of(index)),
-                        failure -> callback.accept(OptionalLong.empty())),
-                false);
+                        failure -> callback.accept(OptionalLong.empty())));
     }
 
     /// Queues a read, and starts a round if one is due.
-    ///
-    /// @param hurried whether a round should start immediately, even if others are in flight
-    private void join(WaitingRead waiter, boolean hurried) {
+    private void join(WaitingRead waiter) {
         ProposalFailure refused = null;
         ReadRound round = null;
         synchronized (this) {
@@ -240,9 +162,7 @@ public final class ReadIndex {
                 refused = ProposalFailure.TOO_MANY_REQUESTS;
             } else {
                 waiting.add(waiter);
-                if (hurried && underWay.size() < BESIDE_MAX) {
-                    round = takeRound();
-                } else if (underWay.isEmpty()) {
+                if (underWay.isEmpty()) {
                     round = nextRound();
                 }
             }
@@ -389,7 +309,7 @@ public final class ReadIndex {
             }
         } finally {
             for (WaitingRead waiter : round.waiters) {
-                waiter.confirm(round.term, index);
+                waiter.confirmed().accept(index);
             }
         }
     }

@@ -80,7 +80,7 @@ class PeerFuzzTest {
         public void committed(Committed told) {}
 
         @Override
-        public void readIndex(long ageNanos, Consumer<OptionalLong> callback) {
+        public void readIndex(Consumer<OptionalLong> callback) {
             callback.accept(OptionalLong.of(1));
         }
 

@@ -39,14 +39,6 @@ abstract class ReadIndexFixture {
                 index -> events.add(name + " " + (index.isPresent() ? index.getAsLong() : "none")));
     }
 
-    void begin(String name) {
-        readIndex.awaitMoment(
-                time.nanos(),
-                time.nanos() + 1_000 * SECOND,
-                index -> events.add(name + " " + index),
-                failure -> events.add(name + " " + failure));
-    }
-
     /// Lets a round's patience run out.
     void tickLater() {
         readIndex.tick(time.nanos() + SECOND);

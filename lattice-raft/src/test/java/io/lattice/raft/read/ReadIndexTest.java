@@ -7,8 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ReadIndexTest extends ReadIndexFixture {
     @Test
@@ -286,106 +284,6 @@ class ReadIndexTest extends ReadIndexFixture {
 
         behind.advance(10);
         assertThat(events).containsExactly("a");
-    }
-
-    @Test
-    void whatBeginsOnTheLeaderBeginsWhereItStoodWhenAskedHoweverLongItWaits() {
-        read("a");
-        FakePeers.Asked first = peers.next("n2");
-        begin("b");
-        standing.commits(12);
-
-        first.term(5);
-        peers.next("n2").term(5);
-
-        assertThat(events).containsExactly("a", "b 10");
-    }
-
-    @Test
-    void whatBeginsOnAFollowerDoesNotWaitForAnotherRoundUnlessSeveralAreUnderWay() {
-        standing.follows("n2", 5);
-        read("a");
-        FakePeers.Asked slow = peers.next("n2");
-
-        standing.commits(33);
-        begin("b");
-        peers.next("n2").readIndex(33);
-
-        assertThat(events).containsExactly("b 33");
-        for (int i = 0; i < 20; i++) {
-            begin("c" + i);
-        }
-        assertThat(peers.count()).isEqualTo(3);
-        slow.readIndex(34);
-        assertThat(events).containsExactly("b 33", "a");
-    }
-
-    @Test
-    void aFollowersWatchDoesNotSkipWhatWasCommittedWhileItsRequestWasDelayed() {
-        standing.follows("n2", 5);
-        begin("watch");
-        time.pass(3_000_000);
-        peers.next("n2").readIndex(12);
-
-        FakePeers.Asked second = peers.next("n2");
-        assertThat(second.request().getReadIndex().getAgeNanos()).isEqualTo(3_000_000);
-        second.readIndex(11);
-
-        assertThat(events).containsExactly("watch 11");
-    }
-
-    @Test
-    void aWatchKeepsItsReadIndexIfTheSecondRequestFails() {
-        standing.follows("n2", 5);
-        begin("watch");
-        peers.next("n2").readIndex(12);
-
-        peers.next("n2").lost();
-
-        assertThat(events).containsExactly("watch 12");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"0, 12", "999, 12", "1000, 11", "1999, 11", "2000, 10", "5000, 10"})
-    void aLeaderOmitsOnlyWhatItCommittedWithinTheAge(long ageNanos, long expected) {
-        for (long index = 11; index <= 12; index++) {
-            readIndex.recordCommitIndex();
-            standing.commits(index);
-            time.pass(1_000);
-        }
-        List<OptionalLong> confirmed = new ArrayList<>();
-
-        readIndex.confirmLeadership(ageNanos, time.nanos() + SECOND, confirmed::add);
-        peers.next("n2").term(5);
-
-        assertThat(confirmed).containsExactly(OptionalLong.of(expected));
-    }
-
-    @Test
-    void aFollowerIsToldWhereTheLeaderStoodWhenItAsked() {
-        read("a");
-        FakePeers.Asked first = peers.next("n2");
-        confirmLeadership("asked");
-        standing.commits(12);
-
-        first.term(5);
-        peers.next("n2").term(5);
-
-        assertThat(events).containsExactly("a", "asked 10");
-    }
-
-    @Test
-    void whereAFormerLeadershipStoodDoesNotCount() {
-        read("a");
-        peers.next("n2");
-        begin("b");
-        standing.follows("n3", 6);
-        standing.commits(20);
-        tickLater();
-
-        peers.next("n3").readIndex(21);
-
-        assertThat(events).containsExactly("a", "b 21");
     }
 
     @Test

@@ -1,11 +1,9 @@
 package io.lattice.statemachine.watch;
 
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A ring buffer of the newest watch events of one keyspace (one tenant's key-value store). It lets
@@ -16,10 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// time, but the newest revision is kept regardless of its size. All methods except [#charge(int)]
 /// require the lock of the [WatchHub].
 final class RecentEvents {
-    /// The number of log entries remembered after their events are dropped. They cover at least a
-    /// few tenths of a second.
-    private static final int GONE_MAX = 1_024;
-
     private final LongSupplier bytesMax;
     private final int countMax;
     private final AtomicLong bytes = new AtomicLong();
@@ -27,14 +21,6 @@ final class RecentEvents {
     private int start;
     private int size;
     private long first;
-
-    /// The remembered entries in log order. All are older than the buffered events.
-    private final ArrayDeque<Gone> gone = new ArrayDeque<>();
-
-    /// A log entry of which some events are not in the buffer.
-    ///
-    /// @param before the newest revision before the entry
-    private record Gone(long index, long before) {}
 
     /// Creates an empty buffer.
     ///
@@ -84,7 +70,6 @@ final class RecentEvents {
                 && (bytes.get() > bytesMax.getAsLong() || size > countMax)
                 && at(0).revision() < newest) {
             first = at(0).revision() + 1;
-            noteGone(at(0));
             while (at(0).revision() < first) {
                 at(0).leave();
                 ring[start] = null;
@@ -97,38 +82,12 @@ final class RecentEvents {
     /// Drops all events. `nextFirst` is the next revision that will be added.
     void restart(long nextFirst) {
         for (int i = 0; i < size; i++) {
-            noteGone(at(i));
             at(i).leave();
         }
         Arrays.fill(ring, null);
         start = 0;
         size = 0;
         first = nextFirst;
-    }
-
-    /// Drops all events, because some events of the next log entry will not be added.
-    ///
-    /// @param index the index of that entry
-    /// @param before the newest revision before that entry
-    void beginGap(long index, long before) {
-        restart(before + 1);
-        noteGone(index, before);
-    }
-
-    private void noteGone(WatchEvent event) {
-        noteGone(event.index(), event.revision() - 1);
-    }
-
-    /// Remembers a log entry whose events are not buffered. It must precede all buffered events.
-    ///
-    /// @param before the newest revision before the entry
-    void noteGone(long index, long before) {
-        if (gone.isEmpty() || gone.getLast().index < index) {
-            gone.add(new Gone(index, before));
-            if (gone.size() > GONE_MAX) {
-                gone.remove();
-            }
-        }
     }
 
     /// Returns the events from a revision on, which must not be below [#first()]. The result
@@ -149,32 +108,13 @@ final class RecentEvents {
         return Arrays.asList(events);
     }
 
-    /// Returns the newest revision as of a log index if that is known, and otherwise a later
-    /// revision.
-    ///
-    /// @param newest the keyspace's newest revision
-    long revisionAt(long index, long newest) {
-        for (Gone entry : gone) {
-            if (entry.index > index) {
-                return entry.before;
-            }
-        }
-        int next = place(event -> event.index() <= index);
-        return next == size ? newest : at(next).revision() - 1;
-    }
-
     /// Returns the position of the first event at or after a revision.
     private int place(long revision) {
-        return place(event -> event.revision() < revision);
-    }
-
-    /// Returns the position of the first event that does not satisfy `before`.
-    private int place(Predicate<WatchEvent> before) {
         int low = 0;
         int high = size;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (before.test(at(middle))) {
+            if (at(middle).revision() < revision) {
                 low = middle + 1;
             } else {
                 high = middle;

@@ -174,20 +174,14 @@ public final class Subscriber {
     }
 
     /// Creates a watcher. Without a start revision, it starts with the first change after the given
-    /// log entry.
-    ///
-    /// @param index the index of that entry. If it exists, it must have been published. If the hub
-    ///     no longer remembers it, the watcher starts later
-    public Watcher watch(Watcher.Spec spec, long index) {
+    /// revision, or with the next change if that revision has not been published.
+    public Watcher watch(Watcher.Spec spec, long after) {
         Watcher watcher;
         synchronized (hub.lock()) {
             long revision = counters().revision();
             watcher =
                     new Watcher(
-                            spec,
-                            spec.startRevision() == 0
-                                    ? feed.recent().revisionAt(index, revision)
-                                    : revision);
+                            spec, spec.startRevision() == 0 ? Math.min(after, revision) : revision);
             if (watcher.next() > revision) {
                 join(watcher);
             } else {
@@ -454,7 +448,13 @@ public final class Subscriber {
     private List<CatchUp.Pending> pending(Moment moment, boolean byRecent, boolean includesInStep) {
         List<CatchUp.Pending> pending = new ArrayList<>();
         for (Watcher watcher : behind) {
-            if (watcher.next() >= moment.first == byRecent) {
+            if (watcher.next() >= moment.first != byRecent) {
+                continue;
+            }
+            if (byRecent && watcher.startRevision() == 0) {
+                // It asked for no history, so a compaction during its creation must not end it.
+                pending.add(new CatchUp.Pending(watcher, watcher.next()));
+            } else {
                 addOrExpire(watcher, watcher.next(), moment, pending);
             }
         }

@@ -20,23 +20,13 @@ public final class WatchEvent {
     private static final byte[] NOTHING = new byte[0];
 
     private final Change change;
-    private final long index;
     private byte @Nullable [] encoded;
     private byte @Nullable [] previous;
     private @Nullable RecentEvents charged;
     private int chargedBytes;
 
-    /// Creates an event that was read from the history, where its log index is unknown.
     WatchEvent(Change change) {
-        this(change, -1);
-    }
-
-    /// Creates an event for a change that was just applied.
-    ///
-    /// @param index the index of the log entry that made the change
-    WatchEvent(Change change, long index) {
         this.change = change;
-        this.index = index;
     }
 
     /// Returns the change that this event reports.
@@ -47,12 +37,6 @@ public final class WatchEvent {
     /// Returns the main revision of the change.
     public long revision() {
         return change.revision();
-    }
-
-    /// Returns the index of the log entry that made the change, or -1 if it was read from the
-    /// history.
-    long index() {
-        return index;
     }
 
     /// Returns the encoded `mvccpb.Event` without the previous key-value. The caller must not

@@ -36,7 +36,6 @@ public final class WatchHub {
 
     private final Object lock = new Object();
     private final Map<Integer, Feed> feeds = new HashMap<>();
-    private final RecentEntries entries = new RecentEntries();
     private volatile long recentBytesMax;
     private final int recentCountMax;
     private @Nullable StoreMetadata state;
@@ -103,32 +102,28 @@ public final class WatchHub {
         synchronized (lock) {
             StoreMetadata before = state;
             state = after;
-            if (before == null) {
-                return;
-            }
-            entries.add(after.index(), before.keyspaces(), after.keyspaces());
-            if (feeds.isEmpty()) {
+            if (before == null || feeds.isEmpty()) {
                 return;
             }
             if (changes == null) {
                 skip(before, after, woken);
             } else {
-                untold.forEach(range -> leaveBehind(range, before, after.index(), woken));
-                hand(after.index(), changes, woken);
+                untold.forEach(range -> leaveBehind(range, before, woken));
+                hand(changes, woken);
                 untold.forEach(range -> forgetRecent(range, after));
             }
         }
         woken.forEach(Subscriber::wake);
     }
 
-    private void hand(long index, List<Change> changes, List<Subscriber> woken) {
+    private void hand(List<Change> changes, List<Subscriber> woken) {
         Feed feed = null;
         for (Change change : changes) {
             if (feed == null || feed.keyspace != change.keyspace()) {
                 feed = feeds.get(change.keyspace());
             }
             if (feed != null) {
-                WatchEvent event = new WatchEvent(change, index);
+                WatchEvent event = new WatchEvent(change);
                 feed.recent.add(event);
                 feed.index.match(
                         change.key(),
@@ -151,12 +146,11 @@ public final class WatchHub {
     }
 
     /// Makes the streams that watch keys in a range read the entry's changes from the history.
-    private void leaveBehind(
-            KeyRange range, StoreMetadata before, long index, List<Subscriber> woken) {
+    private void leaveBehind(KeyRange range, StoreMetadata before, List<Subscriber> woken) {
         Feed feed = feeds.get(KeyCodec.keyspaceOf(range.lower()));
         if (feed != null) {
             long last = before.keyspace(feed.keyspace).completeRevision();
-            feed.recent.beginGap(index, last);
+            feed.recent.restart(last + 1);
             feed.index.overlapping(
                     range, interest -> interest.subscriber().fallBehind(last + 1, woken));
         }
@@ -176,7 +170,6 @@ public final class WatchHub {
             long last = before.keyspace(feed.keyspace).completeRevision();
             long now = after.keyspace(feed.keyspace).completeRevision();
             if (now != last) {
-                feed.recent.beginGap(after.index(), last);
                 feed.recent.restart(now + 1);
                 feed.subscribers.forEach(subscriber -> subscriber.fallBehind(last + 1, woken));
             }
@@ -190,7 +183,6 @@ public final class WatchHub {
         synchronized (lock) {
             StoreMetadata before = state;
             state = opened;
-            entries.clear();
             if (before != null) {
                 for (Feed feed : feeds.values()) {
                     long last = before.keyspace(feed.keyspace).completeRevision();
@@ -215,9 +207,6 @@ public final class WatchHub {
                         new Feed(
                                 keyspace,
                                 new RecentEvents(() -> recentBytesMax, recentCountMax, first));
-                for (RecentEntries.Entry entry : entries.of(keyspaceState(keyspace))) {
-                    feed.recent.noteGone(entry.index(), entry.before());
-                }
                 feeds.put(keyspace, feed);
             }
             Subscriber subscriber = new Subscriber(this, feed, wake);

@@ -52,11 +52,10 @@ class LongRevisionTest extends WatchHubFixture {
     void aWatcherThatWasAskedForBeforeAndMadeAfterIsToldOfIt() {
         Stream stream = new Stream();
         long asked = revision();
-        int lastEntry = KEYS / AT_ONCE - 1;
 
         apply(command(delete("k", "l")), command(put("x", "after")));
         apply(command(put("k1", "later")));
-        Followed made = new Followed(stream.subscriber.watch(spec("k", "l", 0), lastEntry), asked);
+        Followed made = new Followed(stream.subscriber.watch(spec("k", "l", 0), asked), asked);
         stream.followed.add(made);
 
         stream.drain();

@@ -126,21 +126,17 @@ class WatchHubTest extends WatchHubFixture {
     }
 
     @Test
-    void aWatcherWithoutAStartRevisionBeginsAfterAnEntryOfTheLog() {
+    void aWatcherWithoutAStartRevisionBeginsAfterTheGivenRevision() {
         Command put = command(put("k", "v"));
         apply(put);
         Stream stream = new Stream();
         apply(put);
-        apply(grant(7));
         apply(put, put);
-        apply(put);
 
-        assertThat(begins(stream, 0)).isEqualTo(2);
-        assertThat(begins(stream, 1)).isEqualTo(3);
-        assertThat(begins(stream, 2)).as("that changed no key").isEqualTo(3);
-        assertThat(begins(stream, 3)).isEqualTo(5);
-        assertThat(begins(stream, 4)).isEqualTo(6);
-        assertThat(begins(stream, 90)).isEqualTo(6);
+        assertThat(begins(stream, 2)).isEqualTo(2);
+        assertThat(begins(stream, 4)).isEqualTo(4);
+        assertThat(begins(stream, 5)).isEqualTo(5);
+        assertThat(begins(stream, 90)).isEqualTo(5);
     }
 
     @Test
@@ -152,7 +148,7 @@ class WatchHubTest extends WatchHubFixture {
         apply(put);
 
         Stream stream = new Stream();
-        Followed watcher = new Followed(stream.subscriber.watch(spec("k", "", 0), 0), 2);
+        Followed watcher = new Followed(stream.subscriber.watch(spec("k", "", 0), 2), 2);
         stream.followed.add(watcher);
         stream.drain();
 
@@ -162,13 +158,14 @@ class WatchHubTest extends WatchHubFixture {
     }
 
     @Test
-    void theFirstSubscriptionDoesNotReachBackIntoCompactedHistory() {
+    void aCompactionDuringItsCreationDoesNotEndAWatcherWithoutAStartRevision() {
+        Stream stream = new Stream();
         for (int i = 0; i < 4; i++) {
             apply(command(put("k", "v")));
         }
         apply(compact(4));
 
-        assertThat(new Stream().subscriber.watch(spec("k", "", 0), 0).createdAt()).isEqualTo(4);
+        assertThat(begins(stream, 1)).isEqualTo(1);
     }
 
     @Test
@@ -187,13 +184,14 @@ class WatchHubTest extends WatchHubFixture {
     }
 
     /// The last revision that a watcher isn't told of, and that it is told of all others.
-    private long begins(Stream stream, long index) {
-        Watcher watcher = stream.subscriber.watch(spec("k", "", 0), index);
+    private long begins(Stream stream, long after) {
+        Watcher watcher = stream.subscriber.watch(spec("k", "", 0), after);
         List<Long> told = new ArrayList<>();
         while (stream.subscriber.isBehind()) {
             stream.subscriber
                     .catchUpFromRecent()
                     .forEach(batch -> batch.events().forEach(e -> told.add(e.revision())));
+            assertThat(stream.subscriber.takeExpired()).isEmpty();
         }
         assertThat(told)
                 .containsExactlyElementsOf(
@@ -213,7 +211,7 @@ class WatchHubTest extends WatchHubFixture {
             apply(command(put("k" + i % 10, "v".repeat(50_000))));
         }
 
-        Followed made = new Followed(stream.subscriber.watch(spec("k", "l", 0), 0), asked);
+        Followed made = new Followed(stream.subscriber.watch(spec("k", "l", 0), asked), asked);
         stream.followed.add(made);
 
         stream.drain();
