@@ -53,6 +53,8 @@ RUN groupadd --system --gid 10001 lattice \
     && install -d -o lattice -g lattice -m 0700 /var/lib/lattice
 USER 10001:10001
 VOLUME /var/lib/lattice
+# A published port does not reach the container's loopback interface. telemetry.metrics_bind overrides this address.
+ENV LATTICE_DEFAULT_METRICS_BIND=0.0.0.0:9090
 # The check needs no certificate, and passes while the node waits for its peers. Set the variables to match
 # telemetry.metrics_bind.
 ENV HEALTHCHECK_HOST=127.0.0.1 HEALTHCHECK_PORT=9090

@@ -70,10 +70,11 @@ service:
   labels: {}
   annotations: {}
 
-# Opens the Raft port to the members only. The lists take entries of a NetworkPolicy's `from`.
+# Opens the Raft port to the members only. With auth.enabled and without TLS, the chart creates the policy even if it is
+# not enabled here. The lists take entries of a NetworkPolicy's `from`.
 networkPolicy:
   enabled: false
-  # The default is all pods of the namespace.
+  # The default is all pods of the namespace if the policy is enabled here, and otherwise everyone.
   clientsFrom: []
   # The default is everyone.
   metricsFrom: []

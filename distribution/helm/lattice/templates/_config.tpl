@@ -31,6 +31,7 @@ cluster.initial_state = "managed"
 cluster.raft_bind = "0.0.0.0:2380"
 paths.data_dir = "/var/lib/lattice/data"
 paths.wal_dir = "/var/lib/lattice/wal"
+telemetry.metrics_bind = "0.0.0.0:9090"
 {{- if include "lattice.secret" . }}
 listeners.grpc.tls_chain_path = "/etc/lattice-tls/tls.crt"
 listeners.grpc.tls_key_path = "/etc/lattice-tls/tls.key"

@@ -33,6 +33,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -200,6 +201,11 @@ class LoggingTest {
                 .startsWith("{")
                 .contains("\"who\":\"client\"");
         assertThat(own()).isEmpty();
+        assertThat(mode(file)).isEqualTo("rw-------");
+    }
+
+    private static String mode(Path file) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
     }
 
     @Test
@@ -209,6 +215,8 @@ class LoggingTest {
         Path oldest = directory.resolve("audit.log.2");
         int bytesMax = 1 << 20;
         String filling = "x".repeat(1_000);
+        Files.setPosixFilePermissions(
+                Files.createFile(file), PosixFilePermissions.fromString("rw-r--r--"));
         Logging.configure(
                 new Telemetry(
                         true,
@@ -247,6 +255,7 @@ class LoggingTest {
         assertThat(Files.size(oldest)).isGreaterThanOrEqualTo(bytesMax);
         int next = 0;
         for (Path part : List.of(oldest, directory.resolve("audit.log.1"), file)) {
+            assertThat(mode(part)).as("only the group keeps its access").isEqualTo("rw-r-----");
             for (String line : Files.readAllLines(part)) {
                 int number = JsonParser.parseString(line).getAsJsonObject().get("line").getAsInt();
                 assertThat(number).isEqualTo(next == 0 ? number : next);
@@ -279,6 +288,7 @@ class LoggingTest {
         assertThat(own()).contains("own info");
         assertThat(Files.readString(file).lines().filter(line -> line.contains(thread)))
                 .containsExactlyElementsOf(own().lines().toList());
+        assertThat(mode(file)).isEqualTo("rw-------");
     }
 
     @Test

@@ -73,25 +73,36 @@ record Endpoints(
 
     /// Returns the error response for a request that may not proceed, or else null. A socket may be
     /// reserved for gRPC. A plaintext request needs an allowed Host, which prevents DNS rebinding
-    /// attacks from web pages.
+    /// attacks from web pages. A request from a web page needs an allowed Origin, because a browser
+    /// sends a simple POST or a WebSocket handshake without a preflight request.
     @Nullable HttpReply refusal(HttpHeaders headers, Attributes transport) {
         if (transport.get(ListeningSocket.SERVES) == ListeningSocket.Serves.GRPC) {
             return UNKNOWN;
         }
-        if (browsers.allowsAnyHost() || transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null) {
+        boolean secure = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null;
+        String authority = headers.get(HttpHeaderNames.HOST, "");
+        Matcher port = PORT.matcher(authority);
+        String host = port.matches() ? port.group(1) : authority;
+        if (!secure && !browsers.allowsHost(host)) {
+            return HttpReply.text(
+                    HttpResponseStatus.MISDIRECTED_REQUEST,
+                    "the host \"%s\" in the request is not allowed without TLS. Add it to listeners.grpc.allowed_hosts (--host-whitelist), or connect over TLS.\n"
+                            .formatted(host));
+        }
+        String origin = headers.get(HttpHeaderNames.ORIGIN);
+        if (origin == null || browsers.allowsOrigin(origin)) {
             return null;
         }
-        String host = headers.get(HttpHeaderNames.HOST, "");
-        Matcher port = PORT.matcher(host);
-        if (port.matches()) {
-            host = port.group(1);
-        }
-        return browsers.allowsHost(host)
+        // WebSocket libraries send the server's own address as their origin.
+        boolean own =
+                origin.equalsIgnoreCase((secure ? "https://" : "http://") + authority)
+                        && (secure || browsers.isOwnHost(host));
+        return own
                 ? null
                 : HttpReply.text(
-                        HttpResponseStatus.MISDIRECTED_REQUEST,
-                        "the host \"%s\" in the request is not allowed without TLS. Add it to listeners.grpc.allowed_hosts (--host-whitelist), or connect over TLS.\n"
-                                .formatted(host));
+                        HttpResponseStatus.FORBIDDEN,
+                        "requests from the web origin \"%s\" are not allowed. If you trust its pages, add it to listeners.grpc.cors_origins.\n"
+                                .formatted(origin));
     }
 
     /// Dispatches a request. The response may be sent asynchronously.

@@ -76,6 +76,18 @@ final class PortFixture implements AutoCloseable {
             List<ServerInterceptor> interceptors,
             List<ServerTransportFilter> filters)
             throws IOException {
+        this(plain, server, needsCertificate, limits, interceptors, filters, BrowserAccess.ALL);
+    }
+
+    private PortFixture(
+            List<InetSocketAddress> plain,
+            @Nullable TlsFiles server,
+            boolean needsCertificate,
+            Limits limits,
+            List<ServerInterceptor> interceptors,
+            List<ServerTransportFilter> filters,
+            BrowserAccess browsers)
+            throws IOException {
         this.tls =
                 server == null
                         ? null
@@ -98,13 +110,17 @@ final class PortFixture implements AutoCloseable {
                         interceptors,
                         filters,
                         UNTRACED,
-                        BrowserAccess.ALL,
+                        browsers,
                         new HealthEndpoints(node),
                         node::metrics);
     }
 
     static PortFixture plain(Limits limits) throws IOException {
         return new PortFixture(List.of(), null, false, limits, List.of(), List.of());
+    }
+
+    static PortFixture plain(BrowserAccess browsers) throws IOException {
+        return new PortFixture(List.of(), null, false, LIMITS, List.of(), List.of(), browsers);
     }
 
     /// With something before the services that looks at connections too.

@@ -235,7 +235,7 @@ class ClosedClusterTest {
                         });
         operator.lattice("tenant set default --reset=identity").orThrow();
 
-        assertThat(whileOpen).containsExactly("", DENIED, "200", "200", "403");
+        assertThat(whileOpen).containsExactly("", DENIED, "200", "401", "403");
         assertThat(closed.err())
                 .containsPattern("will cut off .*stranger")
                 .doesNotContain("operator");
@@ -248,7 +248,7 @@ class ClosedClusterTest {
 
         assertThat(List.of("operator", "curious", "stranger", ""))
                 .map(ClosedClusterTest::metricsStatus)
-                .containsExactly("200", "403", "403", "403");
+                .containsExactly("200", "403", "403", "401");
     }
 
     private static String metricsStatus(String certificate) {

@@ -171,6 +171,7 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.GRPC_PING_TIMEOUT)),
                 new BrowserAccess(
                         settings.getOrDefault(ConfigKeys.GRPC_CORS_ORIGINS),
+                        settings.getOrDefault(ConfigKeys.GRPC_SERVE_OTHER_ORIGINS),
                         settings.getOrDefault(ConfigKeys.GRPC_ALLOWED_HOSTS)));
     }
 

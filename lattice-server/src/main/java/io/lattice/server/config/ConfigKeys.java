@@ -167,7 +167,7 @@ final class ConfigKeys {
             ConfigKey.withDefault(
                     "listeners.grpc.client_certificates",
                     ValueType.choice(ClientCertificates.class),
-                    ClientCertificates.REQUIRED);
+                    ClientCertificates.EXCEPT_HEALTH);
     static final ConfigKey<TlsVersion> GRPC_MIN_TLS_VERSION =
             ConfigKey.withDefault(
                     "listeners.grpc.min_tls_version",
@@ -219,7 +219,9 @@ final class ConfigKeys {
                     ClientRules.DEFAULT.pingTimeout());
     static final ConfigKey<List<String>> GRPC_CORS_ORIGINS =
             ConfigKey.withDefault(
-                    "listeners.grpc.cors_origins", ValueType.list(ANY_NAME), BrowserAccess.ANY);
+                    "listeners.grpc.cors_origins", ValueType.list(ANY_NAME), List.of());
+    static final ConfigKey<Boolean> GRPC_SERVE_OTHER_ORIGINS =
+            ConfigKey.withDefault("listeners.grpc.serve_other_origins", ValueType.bool(), false);
     static final ConfigKey<List<String>> GRPC_ALLOWED_HOSTS =
             ConfigKey.withDefault(
                     "listeners.grpc.allowed_hosts", ValueType.list(ANY_NAME), BrowserAccess.ANY);
@@ -308,7 +310,9 @@ final class ConfigKeys {
             ConfigKey.withDefault("telemetry.own_port", ValueType.bool(), true);
     static final ConfigKey<HostPort> TELEMETRY_METRICS_BIND =
             ConfigKey.withDefault(
-                    "telemetry.metrics_bind", ValueType.hostPort(), new HostPort("0.0.0.0", 9090));
+                    "telemetry.metrics_bind",
+                    ValueType.hostPort(),
+                    new HostPort("127.0.0.1", 9090));
     static final ConfigKey<List<URI>> TELEMETRY_METRICS_URLS =
             ConfigKey.optional("telemetry.metrics_urls", ValueType.list(ValueType.listenUrl()));
     static final ConfigKey<LogLevel> TELEMETRY_LOG_LEVEL =
@@ -498,6 +502,7 @@ final class ConfigKeys {
                     GRPC_PING_AFTER,
                     GRPC_PING_TIMEOUT,
                     GRPC_CORS_ORIGINS,
+                    GRPC_SERVE_OTHER_ORIGINS,
                     GRPC_ALLOWED_HOSTS,
                     DURABILITY_MODE,
                     DURABILITY_QUORUM_SIZE,

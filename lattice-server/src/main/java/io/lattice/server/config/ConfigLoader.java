@@ -42,6 +42,10 @@ import org.tomlj.TomlTable;
 public final class ConfigLoader {
     private static final String ENVIRONMENT_PREFIX = "LATTICE_";
 
+    /// Replaces the default of `telemetry.metrics_bind`. The container image sets it, because a
+    /// published port does not reach loopback. The key's own variable would override the file.
+    private static final String DEFAULT_METRICS_BIND = "LATTICE_DEFAULT_METRICS_BIND";
+
     /// Matches the variables that Kubernetes injects into every container for a Service whose name
     /// starts with `lattice`.
     private static final Pattern OF_A_SERVICE =
@@ -254,7 +258,11 @@ public final class ConfigLoader {
                     String source = SourceKeys.nameIn(variable);
                     Map<String, ConfigKey<?>> keys =
                             source == null ? BY_VARIABLE : byVariable(new SourceKeys(source).all());
-                    ConfigKey<?> key = keys.get(variable);
+                    ConfigKey<?> key =
+                            variable.equals(DEFAULT_METRICS_BIND)
+                                            && !settings.has(ConfigKeys.TELEMETRY_METRICS_BIND)
+                                    ? ConfigKeys.TELEMETRY_METRICS_BIND
+                                    : keys.get(variable);
                     if (key != null) {
                         if (source != null) {
                             settings.source(source);

@@ -16,7 +16,6 @@ import org.tomlj.Toml;
 /// Collects the Lattice configuration keys derived from etcd options. It remembers which option
 /// each key came from, so that error messages can name the option instead of the key.
 final class OptionSettings {
-    private static final String CLIENT_CERTIFICATES = "LATTICE_LISTENERS_GRPC_CLIENT_CERTIFICATES";
 
     private final GivenOptions options;
     private final List<String> notices;
@@ -104,11 +103,8 @@ final class OptionSettings {
                                 && !name.equals("LATTICE_RAFT_AVOID_LEADERSHIP")
                                 && !name.equals("LATTICE_RAFT_COMPARE_HEALTH")
                                 && !name.equals("LATTICE_RAFT_SELF_REPAIR")
-                                && !name.equals(CLIENT_CERTIFICATES)
+                                && !name.equals("LATTICE_LISTENERS_GRPC_CLIENT_CERTIFICATES")
                                 && !name.equals("LATTICE_TENANTS_DEFAULT_TENANT_OPEN"));
-        if (settings.containsKey("listeners.grpc.client_ca_path")) {
-            obeyed.putIfAbsent(CLIENT_CERTIFICATES, "except_health");
-        }
         try {
             return ConfigLoader.load("", "etcd", workingDirectory, obeyed, settings);
         } catch (ConfigException e) {

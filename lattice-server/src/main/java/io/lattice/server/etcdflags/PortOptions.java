@@ -1,5 +1,6 @@
 package io.lattice.server.etcdflags;
 
+import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.security.CipherSuites;
 import io.lattice.gateway.wire.HostPort;
 import java.nio.file.Files;
@@ -148,7 +149,13 @@ final class PortOptions {
     private void clientRules() {
         settings.set("listeners.grpc.idle_timeout_ms", DAY_MS, "grpc-keepalive-interval");
         settings.set("tenants.watch_idle_timeout_ms", DAY_MS, "grpc-keepalive-interval");
-        settings.setListIfGiven("listeners.grpc.cors_origins", "cors");
+        // In etcd, an empty list allows all origins.
+        List<String> origins = options.list("cors");
+        settings.setAll(
+                "listeners.grpc.cors_origins",
+                (origins.isEmpty() ? BrowserAccess.ANY : origins).stream(),
+                "cors");
+        settings.set("listeners.grpc.serve_other_origins", true, "cors");
         settings.setListIfGiven("listeners.grpc.allowed_hosts", "host-whitelist");
         settings.set(
                 "listeners.grpc.json_gateway",

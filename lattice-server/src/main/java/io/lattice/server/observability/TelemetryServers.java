@@ -86,7 +86,7 @@ public final class TelemetryServers implements AutoCloseable {
                 List.of(),
                 List.of(),
                 calls,
-                BrowserAccess.ALL,
+                BrowserAccess.UNREADABLE,
                 health,
                 metrics);
     }

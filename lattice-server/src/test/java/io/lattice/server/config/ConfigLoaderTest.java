@@ -34,6 +34,27 @@ class ConfigLoaderTest extends ConfigFixture {
         assertThat(config.limits().requestBytes()).isEqualTo(1_572_864);
         assertThat(config.tenants().qpsLimit()).isNull();
         assertThat(config.telemetry().jsonLogs()).isTrue();
+        assertThat(config.telemetry().metricsBind()).isEqualTo(new HostPort("127.0.0.1", 9090));
+        assertThat(config.grpc().clientCertificates())
+                .isEqualTo(LatticeConfig.ClientCertificates.EXCEPT_HEALTH);
+        assertThat(config.grpc().browsers().origins()).isEmpty();
+        assertThat(config.grpc().browsers().servesOthers()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', LATTICE_OTHER, 0.0.0.0:9090",
+        "telemetry.metrics_bind = \"127.0.0.1:1\", LATTICE_OTHER, 127.0.0.1:1",
+        "'', LATTICE_TELEMETRY_METRICS_BIND, 127.0.0.1:2",
+    })
+    void theMetricsAddressOfTheImageIsOnlyADefault(String line, String variable, String expected)
+            throws Exception {
+        Map<String, String> environment =
+                Map.of("LATTICE_DEFAULT_METRICS_BIND", "0.0.0.0:9090", variable, "127.0.0.1:2");
+
+        LatticeConfig config = ConfigLoader.load(write(MINIMAL + line), environment, Map.of());
+
+        assertThat(config.telemetry().metricsBind()).hasToString(expected);
     }
 
     @Test

@@ -33,6 +33,8 @@ class DefaultsTest {
             "A node is named after its host, so that the nodes of a cluster can share one file.";
     private static final String LOOPBACK =
             "Both mean the loopback interface, and bin/etcd keeps etcd's spelling.";
+    private static final String WEB_PAGES =
+            "A node refuses the requests of web pages, which could otherwise reach a port on loopback.";
     private static final String TTL_OF_ZERO =
             "A lease that asks for no TTL gets 60 s instead of etcd's 2 s, so its keys stay longer.";
 
@@ -59,6 +61,8 @@ class DefaultsTest {
                     entry(
                             "tenants.watchIdleTimeout",
                             "A stream is freed after 5 minutes without a watcher. It has no event to miss."),
+                    entry("grpc.browsers.origins", WEB_PAGES),
+                    entry("grpc.browsers.servesOthers", WEB_PAGES),
                     entry("tenants.leaseTtlDefault", TTL_OF_ZERO),
                     entry("tenants.defaults.leaseTtl.defaultTtl", TTL_OF_ZERO),
                     entry("tenants.tenants.default.leaseTtl.defaultTtl", TTL_OF_ZERO),
