@@ -5,6 +5,6 @@ public final class FeatureLevel {
     private FeatureLevel() {}
 
     public static int own() {
-        return 10;
+        return 11;
     }
 }

@@ -44,11 +44,14 @@ public final class FeatureLevel {
     /// import can end as a stopped copy.
     public static final int SAVED_ADOPTIONS = 9;
 
+    /// The level from which an adoption relays no writes until an administrator asks for it.
+    public static final int READ_ONLY_COPIES = 10;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this
     /// class, and the compiler would inline a constant into its callers.
     public static int own() {
-        return SAVED_ADOPTIONS;
+        return READ_ONLY_COPIES;
     }
 }
