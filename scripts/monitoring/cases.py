@@ -136,7 +136,7 @@ def standby_stops(release: Release) -> Steps:
     back_up(release)
     yield
     release.lattice("backup", "now")
-    release.lattice("tenant", "create", "copy", "--identity=copy")
+    release.lattice("tenant", "create", "copy")
     follow = ["backup", "follow", f"--from={release.folder / 'share/backup'}", "--tenant=default", "--into=copy"]
     release.lattice(*follow, "--once")
     yield
@@ -403,7 +403,7 @@ def followed_etcd_is_away(release: Release) -> Steps:
     release.variables["LATTICE_ADMIN_IDENTITIES"] = "client"
     release.configure(lambda text: text + f'[sources.old]\nendpoints = ["http://{etcd.endpoints[0]}"]\n')
     yield
-    release.lattice("tenant", "create", "copy", "--identity=copy")
+    release.lattice("tenant", "create", "copy")
     release.lattice("adopt", "start", "old", "--tenant=copy")
     release.run("kill", "-STOP", str(etcd.pids()[0]))
     yield

@@ -67,6 +67,9 @@ json_logs = false
 slow_request_ms = 0
 `, clusterName, node.Name, node.peerAddress(), node.Endpoint(), membersAndTenants(node, c), node.Address(), security,
 		l.dataDir(node), node.walDir(), c.segmentBytes(), logLength, node.Host, metricsPort)
+	if c.listsIdentities() {
+		text += "\n[tenants]\ndefault_tenant_open = false\n"
+	}
 	if c.Backup {
 		text += fmt.Sprintf("\n[backup]\nto = %q\ninterval = %q\n", c.BackupDir(), BackupInterval)
 	}
@@ -75,6 +78,9 @@ slow_request_ms = 0
 	}
 	return os.WriteFile(l.config(node), []byte(text), 0o644)
 }
+
+// listsIdentities says whether each tenant lists its name as an identity, which needs TLS and a closed cluster.
+func (c *Cluster) listsIdentities() bool { return c.TLS && len(c.Tenants) > 1 }
 
 // segmentBytes is the default for aged logs, and otherwise the minimum.
 func (c *Cluster) segmentBytes() int {
@@ -98,8 +104,14 @@ func membersAndTenants(node *Node, c *Cluster) string {
 		state = "existing"
 	}
 	text := fmt.Sprintf("peers = [%s]\ninitial_state = %q\n", strings.Join(peers, ", "), state)
+	if c.listsIdentities() {
+		text += fmt.Sprintf("\n[tenants.tenant.%s]\nidentities = [%[1]q]\n", DefaultTenant)
+	}
 	for _, t := range c.Tenants[1:] {
-		text += fmt.Sprintf("\n[tenants.tenant.%s]\nidentities = [%q]\n", t.Name, t.Name)
+		text += fmt.Sprintf("\n[tenants.tenant.%s]\n", t.Name)
+		if c.listsIdentities() {
+			text += fmt.Sprintf("identities = [%q]\n", t.Name)
+		}
 		if t.QuotaBytes != 0 {
 			text += fmt.Sprintf("backend_quota_bytes = %d\nqps_limit = %d\n", t.QuotaBytes, t.RequestsPerSecond)
 		}

@@ -101,7 +101,7 @@ func (p *controlPlane) documents() map[string]any {
 	documents := object{}
 	for _, t := range p.cluster.Tenants {
 		tenant := object{"routingEpoch": 1, "group": t.Group, "active": !p.inactive[t.Name]}
-		if t.Name != DefaultTenant {
+		if p.cluster.listsIdentities() {
 			tenant["identities"] = object{"certificates": []string{t.Name}}
 		}
 		if t.QuotaBytes != 0 {

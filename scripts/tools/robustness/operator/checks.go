@@ -35,17 +35,11 @@ func (o *Operator) put(node *site.Node, t *tenant, key, value string) error {
 
 // check compares what each node serves with the model.
 func (o *Operator) check(nodes ...*site.Node) error {
-	readers := o.tenants
-	if !o.closed {
-		guest := *o.tenants[0]
-		guest.identity = stranger
-		readers = append([]*tenant{&guest}, readers...)
-	}
 	for _, node := range nodes {
 		if err := o.checkRefusals(node); err != nil {
 			return err
 		}
-		if err := o.checkContent(node, readers...); err != nil {
+		if err := o.checkContent(node, o.tenants...); err != nil {
 			return err
 		}
 	}
@@ -100,6 +94,15 @@ func (o *Operator) try(call func(context.Context) error) {
 
 // checkRefusals asks for other tenants' data and for the administration with each certificate that has no right to them.
 func (o *Operator) checkRefusals(node *site.Node) error {
+	callers := o.revokedCallers()
+	for i, t := range o.customers() {
+		callers = append(callers, site.Caller{Identity: t.identity, Tenant: o.tenants[i].name})
+	}
+	callers = append(callers, site.Caller{Identity: stranger}, site.Caller{Identity: stranger, ServerName: o.customers()[0].serverName()})
+	return o.checkCallers(node, callers)
+}
+
+func (o *Operator) revokedCallers() []site.Caller {
 	var callers []site.Caller
 	for _, former := range o.revoked {
 		callers = append(callers, site.Caller{Identity: former.Identity})
@@ -107,12 +110,10 @@ func (o *Operator) checkRefusals(node *site.Node) error {
 	if len(o.revoked) > 0 {
 		callers = append(callers, o.revoked[len(o.revoked)-1])
 	}
-	for i, t := range o.customers() {
-		callers = append(callers, site.Caller{Identity: t.identity, Tenant: o.tenants[i].name})
-	}
-	if o.closed {
-		callers = append(callers, site.Caller{Identity: stranger}, site.Caller{Identity: stranger, ServerName: o.customers()[0].serverName()})
-	}
+	return callers
+}
+
+func (o *Operator) checkCallers(node *site.Node, callers []site.Caller) error {
 	for _, caller := range callers {
 		if err := o.checkRefused(node, caller, "/v3/kv/range", site.Fields{"key": []byte("k")}); err != nil {
 			return err

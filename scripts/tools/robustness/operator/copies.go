@@ -13,10 +13,11 @@ import (
 )
 
 // withCopy runs a second cluster of one node while use is called. It is restored with the options, or empty without any.
+// The configuration of a restored one is open, so that only its revocations keep former clients out.
 func (o *Operator) withCopy(sharesBackup bool, options []string, use func(*site.Node) error) error {
 	spare := o.site.Add("spare")
 	nodes := []*site.Node{spare}
-	err := spare.Configure(site.Settings{First: nodes, Backup: sharesBackup, Closed: o.closedByFile})
+	err := spare.Configure(site.Settings{First: nodes, Backup: sharesBackup, Open: options != nil})
 	if err == nil && options != nil {
 		err = o.restore(nodes, options...)
 	}
@@ -45,6 +46,9 @@ func (o *Operator) drillWith(singleGroup, sharesBackup bool) error {
 	victim := pick(o, o.in(second))
 	return o.withCopy(sharesBackup, []string{option}, func(spare *site.Node) error {
 		if err := o.useCopy(spare, sharesBackup, hosted...); err != nil {
+			return err
+		}
+		if err := o.checkCallers(spare, o.revokedCallers()); err != nil {
 			return err
 		}
 		o.try(func(ctx context.Context) error { return spare.Put(ctx, victim.client(), o.unique("k"), byCopy) })

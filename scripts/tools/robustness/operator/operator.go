@@ -56,10 +56,8 @@ type Operator struct {
 	model
 	site   *site.Site
 	groups map[string][]*site.Node
-	// closedByFile says that the configurations close the cluster.
-	closedByFile bool
-	random       *rand.Rand
-	steps        []Step
+	random *rand.Rand
+	steps  []Step
 }
 
 // New prepares a cluster, without starting its nodes.
@@ -69,8 +67,6 @@ func New(setup Setup) (*Operator, error) {
 		return nil, err
 	}
 	o := &Operator{model: newModel(), site: machines, groups: map[string][]*site.Node{}, random: rand.New(rand.NewPCG(setup.Seed, 3<<32))}
-	o.closedByFile = o.oneIn(4)
-	o.closed = o.closedByFile
 	for _, group := range groupNames {
 		for range setup.GroupSize {
 			o.groups[group] = append(o.groups[group], machines.Add("n"))
@@ -80,20 +76,14 @@ func New(setup Setup) (*Operator, error) {
 		if setup.Older != "" {
 			node.Program = setup.Older
 		}
-		if err := node.Configure(site.Settings{First: o.groups[first], Backup: true, Closed: o.closedByFile}); err != nil {
+		if err := node.Configure(site.Settings{First: o.groups[first], Backup: true}); err != nil {
 			return nil, err
 		}
 	}
 	return o, nil
 }
 
-func (o *Operator) String() string {
-	access := "open"
-	if o.closed {
-		access = "closed"
-	}
-	return fmt.Sprintf("%d nodes, operator, %s", len(o.Nodes()), access)
-}
+func (o *Operator) String() string { return fmt.Sprintf("%d nodes, operator", len(o.Nodes())) }
 
 // Nodes returns the nodes of both groups.
 func (o *Operator) Nodes() []*site.Node { return slices.Concat(o.groups[first], o.groups[second]) }

@@ -34,8 +34,8 @@ type Node struct {
 type Settings struct {
 	// First are the members of the first group. Any other node joins them.
 	First []*Node
-	// Backup turns the continuous backup on, and Closed admits only listed identities.
-	Backup, Closed bool
+	// Backup turns the continuous backup on, and Open admits identities that were never listed.
+	Backup, Open bool
 }
 
 // Add returns a new machine, whose name is the prefix and a number. It needs Configure.
@@ -85,9 +85,7 @@ json_logs = false
 	if settings.Backup {
 		text += fmt.Sprintf("\n[backup]\nto = %q\ninterval = %q\n", n.site.Backup(), cluster.BackupInterval)
 	}
-	if settings.Closed {
-		text += fmt.Sprintf("\n[admin]\nidentities = [%q]\n\n[tenants]\ndefault_tenant_open = false\n", Administrator)
-	}
+	text += fmt.Sprintf("\n[admin]\nidentities = [%q]\n\n[tenants]\ndefault_tenant_open = %t\n", Administrator, settings.Open)
 	return errors.Join(os.MkdirAll(n.dir, 0o755), n.site.authority.Equip(n.dir, n.Name, n.host), os.WriteFile(n.config(), []byte(text), 0o644))
 }
 

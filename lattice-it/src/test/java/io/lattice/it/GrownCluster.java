@@ -1,5 +1,9 @@
 package io.lattice.it;
 
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.UncheckedIOException;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -67,6 +71,28 @@ public record GrownCluster(TestCluster cluster) {
         return grown;
     }
 
+    /// Makes nodes with [LatticeKind#CLOSED] open from their next start on, until they are wiped. They
+    /// keep their tenants, as an open cluster does after an upgrade.
+    public void openAtNextStart() {
+        for (int node = 0; node < cluster.size(); node++) {
+            Path config = cluster.node(node).config();
+            try {
+                Files.writeString(
+                        config,
+                        Files.readString(config).replace("default_tenant_open = false", ""));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    /// Runs `lattice cluster close`, which succeeds once the cluster has reached its feature level.
+    public void closeByCommand() {
+        await(
+                "the cluster is closed",
+                () -> lattice("cluster", "close", "--admin=client,operator").exit() == 0);
+    }
+
     public AdminGrpc.AdminBlockingStub admin(int node) {
         return AdminGrpc.newBlockingStub(cluster.client(node).channel())
                 .withDeadlineAfter(30, TimeUnit.SECONDS);
@@ -81,6 +107,9 @@ public record GrownCluster(TestCluster cluster) {
         List<String> command = new ArrayList<>(Tools.lattice());
         command.addAll(List.of(arguments));
         command.add("--endpoints=" + cluster.endpoints());
+        if (cluster.tls() != null) {
+            command.addAll(cluster.tls().clientOptions());
+        }
         return command;
     }
 

@@ -334,7 +334,9 @@ final class Findings {
                     "Node %s cannot reach the control plane.".formatted(node),
                     "Bring the control plane back before the grace period ends. See docs/control-plane.md.");
         }
-        if (report.getOpenToUnlisted()) {
+        report.getAccessProblemsList()
+                .forEach(found -> findings.problem(found.getText(), found.getAdvice()));
+        if (report.getOpenToUnlisted() && report.getAccessProblemsCount() == 0) {
             findings.warning(
                     "The cluster is open: a certificate that was never listed may use the default tenant, and administer all tenants unless admin.identities is set.",
                     "`lattice cluster close --admin IDENTITY` closes it. Finish a held upgrade and list the default tenant's clients first. See docs/security.md.");

@@ -20,12 +20,9 @@ final class AccessWarnings {
     static void ofOpenCluster(EtcdClient cluster, PrintWriter err) {
         describe(cluster, false, err)
                 .filter(access -> access.getState() == AccessStatus.State.OPEN)
-                .ifPresent(access ->
-                        err.printf(
-                                "lattice: warning: the cluster is open: any trusted client certificate that was never assigned to a tenant can use the default tenant%s. To refuse such certificates, run `lattice cluster close --admin IDENTITY`, after any upgrade in progress has finished.%n",
-                                access.getConfiguredAdministratorsCount() == 0
-                                        ? " and administer all tenants"
-                                        : ""));
+                .ifPresent(_ ->
+                        err.println(
+                                "lattice: warning: the cluster is open, so certificates that were never listed can still use the default tenant. To refuse them, run `lattice cluster close --admin IDENTITY`."));
     }
 
     /// Warns of the nodes that may not know of the change.

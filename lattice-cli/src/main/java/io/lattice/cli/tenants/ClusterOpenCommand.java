@@ -15,6 +15,7 @@ import picocli.CommandLine.Mixin;
         sortOptions = false,
         description = {
             "Undo `lattice cluster close`, and accept unlisted client certificates again.",
+            "It is refused while a tenant other than the default tenant has identities or server names.",
             "Revoked identities stay revoked. The former administrators become identities of the default tenant."
         })
 final class ClusterOpenCommand extends AdminCommand {
@@ -28,7 +29,7 @@ final class ClusterOpenCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         confirmation.require(
-                "Any trusted client certificate that was never assigned to a tenant will be able to administer the cluster and reach its tenants. Open the cluster?");
+                "Any trusted client certificate that was never assigned to a tenant will be able to use the default tenant and administer the cluster. Open the cluster?");
         AccessStatus access =
                 cluster.admin(admin -> admin.openCluster(OpenClusterRequest.getDefaultInstance()));
         if (access.getState() == AccessStatus.State.CLOSED) {

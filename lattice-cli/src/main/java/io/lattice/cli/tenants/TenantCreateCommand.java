@@ -59,7 +59,6 @@ final class TenantCreateCommand extends AdminCommand {
                         .setRequestId(UUID.randomUUID().toString())
                         .build();
         TenantStatus created = cluster.admin(admin -> admin.createTenant(request));
-        AccessWarnings.ofOpenCluster(cluster, err());
         say(
                 created,
                 "tenant %s %s in group %s"

@@ -43,14 +43,14 @@ final class TenantOptions {
             names = "--identity",
             paramLabel = "NAME",
             description =
-                    "The common name or subject alternative name of a client certificate that may use the tenant. Can be repeated.")
+                    "The common name or subject alternative name of a client certificate that may use the tenant. Needs TLS and a closed cluster. Can be repeated.")
     private List<String> identities = new ArrayList<>();
 
     @Option(
             names = "--server-name",
             paramLabel = "HOST",
             description =
-                    "A TLS server name (SNI) under which clients reach the tenant. Can be repeated.")
+                    "A TLS server name (SNI) under which clients reach the tenant. Needs TLS and a closed cluster. Can be repeated.")
     private List<String> serverNames = new ArrayList<>();
 
     @Option(

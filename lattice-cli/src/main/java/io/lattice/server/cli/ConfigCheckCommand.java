@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.catalog.ConfiguredIdentities;
+import java.io.IOException;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
@@ -67,6 +69,13 @@ final class ConfigCheckCommand implements Callable<Integer> {
 
     private void requireConsistent(LatticeConfig config) throws ConfigException {
         List<ConfigException.Problem> problems = new ArrayList<>(config.contradictions());
+        try {
+            ConfiguredIdentities.requireEnforceable(config);
+        } catch (IOException e) {
+            problems.add(
+                    new ConfigException.Problem(
+                            file.toString(), "tenants", String.valueOf(e.getMessage())));
+        }
         String unusable = config.backup().s3().credentialsProblem(environment);
         if (unusable != null) {
             problems.add(

@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.client.Reading;
 import io.lattice.cp.document.ManifestDifference;
@@ -98,13 +99,14 @@ final class CpApplyCommand implements Callable<Integer> {
             ControlPlaneClient notes,
             Reading reading,
             ManifestDocuments documents)
-            throws IOException {
-        SortedMap<String, TenantDocument> former =
-                ManifestDocuments.readable(reading.values()).tenants();
+            throws IOException, ConfigException {
+        DocumentDraft stored = ManifestDocuments.readable(reading.values());
+        SortedMap<String, TenantDocument> former = stored.tenants();
         PrunedTenants pruned =
                 new PrunedTenants(notes, former, documents.tenants(), spec.commandLine().getErr());
         List<Problem> problems = new ArrayList<>(pruned.problems());
         problems.addAll(ManifestSteps.listedNodes(former, documents));
+        problems.addAll(AppliedAccess.problems(stored, documents, connection.node(environment)));
         if (ManifestDocuments.parse(reading.values())
                 instanceof ManifestDocuments.Outcome.Good(ManifestDocuments before)) {
             problems.addAll(ManifestSteps.problemsOfEdit(before, documents));

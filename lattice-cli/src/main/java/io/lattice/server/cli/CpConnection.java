@@ -107,6 +107,11 @@ final class CpConnection {
         return client(controlPlane.endpoints(), controlPlane.tls(), prefix);
     }
 
+    /// Returns the node's configuration that `--config` names, or null without that option.
+    @Nullable LatticeConfig node(Map<String, String> environment) throws ConfigException {
+        return config == null ? null : ConfigLoader.load(config, environment, Map.of());
+    }
+
     private ParameterException misused(String text) {
         return new ParameterException(spec.commandLine(), text);
     }

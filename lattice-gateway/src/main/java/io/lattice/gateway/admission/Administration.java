@@ -11,12 +11,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param identities the certificate identities in `admin.identities`. If the access document names
 ///     none either, the administrators are the clients of the default tenant, or of a cluster's only
-///     tenant
+///     tenant. Once the cluster has customers, only the clients that this tenant lists count
 /// @param defaultTenantOpen whether clients that were never listed may use the default tenant,
 ///     until the access document closes the cluster; administrators always may
 public record Administration(Set<String> identities, boolean defaultTenantOpen) {
     /// The rules that apply when the configuration does not set any.
     public static final Administration DEFAULT = new Administration(Set.of(), true);
+
+    /// Tells an operator whose certificate is not listed how to close a cluster that has customers.
+    public static final String HOW_TO_CLOSE =
+            "Add your certificate's identity to admin.identities on one node, and restart that node. Through that node, list the default tenant's clients with `lattice tenant set default --identity`, and then run `lattice cluster close --admin IDENTITY`.";
 
     /// The standing of a client.
     public enum Rank {
@@ -48,6 +52,12 @@ public record Administration(Set<String> identities, boolean defaultTenantOpen) 
                 && !tenants.access().administrators().isEmpty()) {
             advice =
                     "Use the certificate of an administrator that was named with `lattice cluster close --admin`.";
+        } else if (client.kind() != Client.Kind.INSECURE
+                && tenants.hasCustomers()
+                && client.identities().stream().allMatch(it -> tenants.listing(it).isEmpty())) {
+            advice =
+                    "A certificate that no tenant lists cannot administer a cluster whose tenants have identities or server names. "
+                            + HOW_TO_CLOSE;
         } else if (tenants.count() == 1 || (usual != null && usual.name().equals(tenant.name()))) {
             return null;
         } else {

@@ -43,6 +43,10 @@ final class Connection {
     ///
     /// @param name the tenant that its call names, or null
     Status denial(@Nullable String name, Tenants tenants) {
+        if (client.kind() == Client.Kind.INSECURE && tenants.requiresTls()) {
+            return Status.PERMISSION_DENIED.withDescription(
+                    "lattice: this node serves no clients, because the cluster is closed and identifies its tenants by their certificates, but the node's client port has no TLS. Turn on TLS in the node's configuration.");
+        }
         String reason = name == null ? whyNoneChosen(tenants) : whyRefused(name, tenants);
         return Status.PERMISSION_DENIED.withDescription("lattice: " + reason);
     }

@@ -18,7 +18,10 @@ record Rights(
 
     static Rights of(Client client, Administration rules, Tenants tenants) {
         return switch (client.kind()) {
-            case INSECURE -> new Rights(tenants.byName(), tenants.defaultTenant(), false);
+            case INSECURE ->
+                    tenants.requiresTls()
+                            ? NONE
+                            : new Rights(tenants.byName(), tenants.defaultTenant(), false);
             case CHECKED -> checked(client, rules, tenants);
             case REFUSED -> NONE;
         };

@@ -24,6 +24,7 @@ public final class Tenants {
     private final Map<String, List<Tenant>> byGroup;
     private final @Nullable Tenant defaultTenant;
     private final Manifest manifest;
+    private final boolean hasCustomers;
 
     /// Indexes the tenants of a manifest.
     ///
@@ -60,6 +61,10 @@ public final class Tenants {
                     }
                 });
         this.manifest = manifest;
+        this.hasCustomers =
+                manifest.tenants().entrySet().stream()
+                        .filter(entry -> !entry.getKey().equals(defaultTenant))
+                        .anyMatch(entry -> !entry.getValue().access().equals(Manifest.Access.NONE));
         this.defaultTenant = byName.get(defaultTenant);
         this.byGroup =
                 byName.values().stream()
@@ -122,6 +127,22 @@ public final class Tenants {
     /// Returns the administrators and the revoked identities.
     public AccessRules access() {
         return manifest.access();
+    }
+
+    /// Returns whether a tenant other than the default tenant has identities or server names.
+    public boolean hasCustomers() {
+        return hasCustomers;
+    }
+
+    /// Returns whether any tenant has identities, or is a customer's.
+    public boolean hasRestrictions() {
+        return hasCustomers || !byIdentity.isEmpty();
+    }
+
+    /// Returns whether clients without TLS are refused. Otherwise a closed cluster that was restored
+    /// or started without TLS would give its customers' data to anyone.
+    boolean requiresTls() {
+        return hasCustomers && !access().administrators().isEmpty();
     }
 
     boolean revokes(Set<String> identities) {

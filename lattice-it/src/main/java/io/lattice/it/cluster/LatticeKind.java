@@ -31,6 +31,16 @@ public record LatticeKind(
     public static final String PATIENT_NODES =
             "[raft]\nelection_timeout_min_ms = 1500\nelection_timeout_max_ms = 3000\n";
 
+    /// The sections that close a cluster with TLS, which tenants with identities need. The certificates
+    /// `client` and `operator` are its administrators.
+    public static final String CLOSED =
+            """
+            [admin]
+            identities = ["client", "operator"]
+            [tenants]
+            default_tenant_open = false
+            """;
+
     /// The minimum cost. Clients wait 2 s for their first response, which several hashes at the
     /// usual cost would use up while other tests run.
     static final int BCRYPT_COST = 4;

@@ -116,6 +116,11 @@ public record TestCertificates(Path folder) {
         return "client-" + number;
     }
 
+    /// Returns the options with which a command trusts the CA and presents the default client certificate.
+    public List<String> clientOptions() {
+        return List.of("--cacert=" + ca(), "--cert=" + clientCertificate(), "--key=" + clientKey());
+    }
+
     /// Returns a TLS context with the default client certificate.
     public SslContext clientContext() {
         return clientContext("client");

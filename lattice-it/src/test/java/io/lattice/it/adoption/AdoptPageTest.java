@@ -58,7 +58,7 @@ class AdoptPageTest {
                         "trial");
         trial.etcdctl("put", "/config/flags", "first");
 
-        shell(trial, next("adopt start"));
+        shell(trial, next("adopt start").replace(" --identity trial-client", ""));
         trial.await("the copy is verified", AdoptionStatus::getVerified);
         assertThat(trial.run("adopt", "start", "prod", "--json").orThrow().out())
                 .contains("\"FOLLOWING\"");

@@ -194,7 +194,7 @@ class SwitchTest {
                                 new LatticeKind(Trial.source("prod", etcd.endpoints())),
                                 1),
                         "copy");
-        var _ = trial.runOnCluster("tenant", "create", "copy", "--identity=copy").orThrow();
+        var _ = trial.runOnCluster("tenant", "create", "copy").orThrow();
         trial.start("prod");
         trial.awaitEqual();
         var _ = trial.run("adopt", "switch", "--force").orThrow();

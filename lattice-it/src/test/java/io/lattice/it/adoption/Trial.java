@@ -85,7 +85,7 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
     }
 
     static String tenant(String name) {
-        return "[tenants.tenant.%1$s]\nidentities = [\"%1$s\"]\n".formatted(name);
+        return "[tenants.tenant.%s]\n".formatted(name);
     }
 
     static String backup(Path folder) {

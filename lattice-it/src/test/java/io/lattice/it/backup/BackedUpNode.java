@@ -41,10 +41,7 @@ record BackedUpNode(TestCluster cluster) {
         %s
 
         [tenants.tenant.acme]
-        identities = ["acme"]
-
         [tenants.tenant.copy]
-        identities = ["copy"]
         """
                 .formatted(folder, moreBackupKeys);
     }
@@ -75,6 +72,9 @@ record BackedUpNode(TestCluster cluster) {
     List<String> connected(Object... arguments) {
         List<String> command = commandLine(arguments);
         command.add("--endpoints=" + cluster.endpoints());
+        if (cluster.tls() != null) {
+            command.addAll(cluster.tls().clientOptions());
+        }
         return command;
     }
 

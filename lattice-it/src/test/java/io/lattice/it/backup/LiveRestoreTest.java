@@ -1,5 +1,6 @@
 package io.lattice.it.backup;
 
+import io.lattice.it.cluster.TestCertificates;
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -49,6 +50,11 @@ class LiveRestoreTest {
     private static BackedUpNode start(String name) {
         return new BackedUpNode(
                 CLUSTERS.plain(name, new LatticeKind(BackedUpNode.sections(folder(name), "")), 1));
+    }
+
+    private static BackedUpNode startClosed(String name) {
+        String sections = LatticeKind.CLOSED + BackedUpNode.sections(folder(name), "");
+        return new BackedUpNode(CLUSTERS.secure(name, new LatticeKind(sections), 1));
     }
 
     private static Path folder(String name) {
@@ -284,9 +290,11 @@ class LiveRestoreTest {
     @Test
     @Tag("faults")
     void aRevocationIsReportedAfterTheCatalogWasUnreadable() throws IOException {
-        BackedUpNode original = start("revoking");
-        BackedUpNode standby = start("listing");
-        original.run("tenant", "create", "shop", "--identity=stolen").orThrow();
+        BackedUpNode original = startClosed("revoking");
+        BackedUpNode standby = startClosed("listing");
+        // The test's own certificate has this identity too, so that it can write to the tenant.
+        String own = "--identity=" + TestCertificates.clientIdentity(1);
+        original.run("tenant", "create", "shop", "--identity=stolen", own).orThrow();
         standby.run("tenant", "create", "shop", "--identity=stolen").orThrow();
         original.put("shop", "k", "one");
         original.awaitSaved("shop");
@@ -294,7 +302,7 @@ class LiveRestoreTest {
                 standby.connected(
                         "backup", "follow", "--from", folder("revoking"), "--tenant=shop");
         run(follow, "--once").orThrow();
-        original.run("tenant", "set", "shop", "--identity=renewed").orThrow();
+        original.run("tenant", "set", "shop", "--identity=renewed", own).orThrow();
         original.awaitSaved("_catalog");
         original.cluster().takeDown(0);
         invertBases(folder("revoking").resolve("_catalog"));

@@ -36,7 +36,7 @@ class OldDisksTest {
         StringBuilder text =
                 new StringBuilder("[backup]\nto = \"%s\"\ninterval = \"30m\"\n".formatted(folder));
         for (String tenant : TENANTS) {
-            text.append("[tenants.tenant.%s]\nidentities = [\"%<s\"]\n".formatted(tenant));
+            text.append("[tenants.tenant.%s]\n".formatted(tenant));
         }
         return text.toString();
     }

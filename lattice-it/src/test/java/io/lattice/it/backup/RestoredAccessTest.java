@@ -42,7 +42,9 @@ class RestoredAccessTest {
                 GrownCluster.start(
                         CLUSTERS,
                         TestCluster.Plan.secure(
-                                LatticeKind.growing(1, section), 1, CLUSTERS.directory("node")),
+                                LatticeKind.growing(1, LatticeKind.CLOSED + section),
+                                1,
+                                CLUSTERS.directory("node")),
                         1);
         operator = Certified.issue(grown, "operator");
         stolen = Certified.issue(grown, "stolen");
@@ -73,6 +75,7 @@ class RestoredAccessTest {
         TestCluster node = grown.cluster();
         node.takeDown(0);
         node.wipe(0);
+        grown.openAtNextStart();
         administer(
                 "backup restore --from=%s --data-dir=%s %s"
                         .formatted(backup, node.node(0).directory().resolve("data"), option));
@@ -119,6 +122,7 @@ class RestoredAccessTest {
         administer("backup restore %s --output=%s".formatted(from, file));
         administer("tenant suspend acme");
         administer("tenant erase acme --yes");
+        grown.closeByCommand();
         administer("tenant create acme --identity=newcomer");
 
         for (String command :
@@ -146,6 +150,7 @@ class RestoredAccessTest {
 
         assertThat(operator.etcdctl("get key").out()).contains("public");
         assertThat(renewed.etcdctl("get key").err()).contains("PermissionDenied");
+        grown.closeByCommand();
         administer("tenant create acme --identity=renewed --keep-data");
         assertOnlyTheRenewedCertificateReads();
     }
@@ -160,6 +165,7 @@ class RestoredAccessTest {
         for (Path file : List.of(snapshot, written)) {
             node.takeDown(0);
             node.wipe(0);
+            grown.openAtNextStart();
             List<String> command = new ArrayList<>(Tools.lattice());
             command.addAll(
                     List.of(
@@ -176,6 +182,7 @@ class RestoredAccessTest {
             assertThat(stolen.etcdctl("get key").err()).contains("has been revoked");
             assertThat(renewed.etcdctl("get key").err()).contains("only in the backup");
         }
+        grown.closeByCommand();
         administer("tenant create acme --identity=renewed");
         renewed.etcdctl("put key secret").orThrow();
         assertOnlyTheRenewedCertificateReads();

@@ -113,7 +113,18 @@ class CpCommandTest {
                         "\"quotas\"",
                         "\"identities\": {\"certificates\": [\"first\"]}, \"quotas\"");
         String first = file("first.json", owned).toString();
-        apply(cp, null, "--yes", first).orThrow();
+        assertThat(apply(cp, null, "--yes", first).err())
+                .contains("need a closed cluster", "lattice cluster close --admin");
+        String closing = "{\"access\": {\"administrators\": [\"operator\"]},";
+        String closed = closing + owned.substring(1);
+        String plain =
+                closed.replace("\"nodeId\"", "\"clientUrls\": [\"http://h1:2379\"], \"nodeId\"");
+        assertThat(apply(cp, null, "--yes", file("plain.json", plain).toString()).err())
+                .contains("need TLS");
+        apply(cp, null, "--yes", file("closed.json", closed).toString()).orThrow();
+        String opened = closed.replace("\"operator\"", "");
+        assertThat(apply(cp, null, "--yes", file("opened.json", opened).toString()).err())
+                .contains("need a closed cluster");
         apply(
                         cp,
                         null,

@@ -158,7 +158,7 @@ class SecuredPortsTest {
                         LIMIT,
                         command(
                                 Tools.lattice(),
-                                "tenant create shop --identity=application" + connection()))
+                                "tenant set default --identity=application" + connection()))
                 .orThrow();
 
         for (String path : List.of("/members", "/version")) {

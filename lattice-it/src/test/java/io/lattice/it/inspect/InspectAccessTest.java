@@ -72,6 +72,15 @@ class InspectAccessTest {
     private static final String SECRET = "/closed/plan";
     private static final List<ManagedChannel> CHANNELS = new ArrayList<>();
 
+    /// Closes the cluster without naming an administrator, so the default tenant's clients administer it.
+    private static final String ACCESS =
+            """
+            [tenants]
+            default_tenant_open = false
+            [tenants.tenant.default]
+            identities = ["client"]
+            """;
+
     private static GrownCluster grown;
     private static Channel acme;
     private static Channel rival;
@@ -82,7 +91,7 @@ class InspectAccessTest {
                 GrownCluster.start(
                         CLUSTERS,
                         TestCluster.Plan.secure(
-                                LatticeKind.growing(1, ""), 2, CLUSTERS.directory("access")),
+                                LatticeKind.growing(1, ACCESS), 2, CLUSTERS.directory("access")),
                         1);
         acme = tenant("acme");
         rival = tenant("rival");

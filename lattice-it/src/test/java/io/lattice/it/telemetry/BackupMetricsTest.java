@@ -57,7 +57,6 @@ class BackupMetricsTest {
                 audit_log_path = "%s"
 
                 [tenants.tenant.standby]
-                identities = ["standby"]
 
                 [backup]
                 interval = "1s"

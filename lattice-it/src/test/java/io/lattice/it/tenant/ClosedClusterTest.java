@@ -55,8 +55,16 @@ class ClosedClusterTest {
         operator = Certified.issue(grown, "operator");
         stranger = Certified.issue(grown, "stranger");
 
-        assertThat(operator.lattice("tenant create early").orThrow().err())
-                .contains("the cluster is open");
+        operator.lattice("tenant create early").orThrow();
+        for (String words :
+                List.of(
+                        "tenant create acme --identity=acme",
+                        "tenant set early --server-name=a.test")) {
+            assertThat(operator.lattice(words).err())
+                    .contains(
+                            "while the cluster is open",
+                            "`lattice cluster close --admin operator`");
+        }
         assertThat(operator.lattice("status").orThrow().out())
                 .contains("Warning: The cluster is open");
         assertThat(operator.lattice("cluster close --admin=client").err())
@@ -65,16 +73,14 @@ class ClosedClusterTest {
         assertThat(stranger.get(1)).isEmpty();
         assertThat(operator.lattice("cluster close --admin=operator,client").orThrow().err())
                 .contains("locks out the default tenant's clients");
+        anOpenedClusterKeepsItsRevocationsAndAClosingNamesWhomItCutsOff();
     }
 
     private static Certified customer(String name) {
-        assertThat(
-                        operator.lattice(
-                                        "tenant create %s --group=g2 --identity=%1$s --server-name=%1$s.lattice.test"
-                                                .formatted(name))
-                                .orThrow()
-                                .err())
-                .doesNotContain("is open");
+        operator.lattice(
+                        "tenant create %s --group=g2 --identity=%1$s --server-name=%1$s.lattice.test"
+                                .formatted(name))
+                .orThrow();
         Certified customer = Certified.issue(grown, name);
         customer.put(0, "of " + name);
         return customer;
@@ -211,9 +217,23 @@ class ClosedClusterTest {
     }
 
     @Test
-    void anOpenedClusterKeepsItsRevocationsAndAClosingNamesWhomItCutsOff() {
-        Certified former = customer("former");
-        operator.lattice("tenant set former --identity=successor").orThrow();
+    void aCustomerIsNotExposedByOpeningTheClusterOrByLosingItsLastIdentity() {
+        customer("guarded");
+
+        assertThat(operator.lattice("cluster open --yes").err())
+                .contains("cannot open the cluster");
+        assertThat(operator.lattice("tenant set guarded --reset=identity").err())
+                .contains("--reset identity,server-name");
+
+        assertThat(stranger.at("guarded.lattice.test").get(1)).isEqualTo(DENIED);
+        operator.lattice("tenant set guarded --reset=identity,server-name").orThrow();
+    }
+
+    /// Only a cluster without customers can be opened, so this runs before the tests.
+    private static void anOpenedClusterKeepsItsRevocationsAndAClosingNamesWhomItCutsOff() {
+        Certified former = Certified.issue(grown, "former");
+        operator.lattice("tenant set early --identity=former").orThrow();
+        operator.lattice("tenant set early --reset=identity").orThrow();
 
         operator.lattice("cluster open --yes").orThrow();
         List<String> whileOpen =

@@ -1,5 +1,6 @@
 package io.lattice.it.tenant;
 
+import io.lattice.it.cluster.Etcdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,6 +60,7 @@ class ControlPlaneAccessTest {
                     "[cluster]\ncaller_chain_path = \"%s.crt\"\ncaller_key_path = \"%1$s.key\""
                             .formatted(cluster.tls().folder().resolve("caller" + node)));
         }
+        configure(0, "[paths]", "[admin]\nidentities = [\"operator\"]\n[paths]");
         putFirstDocuments();
         cluster.startAll();
         revoked.put(2, "before");
@@ -78,6 +80,8 @@ class ControlPlaneAccessTest {
     private void close() {
         Certified stranger = Certified.issue(grown, "stranger");
         assertThat(stranger.get(2)).isEmpty();
+        assertThat(Etcdctl.of(cluster, 2).run(stranger.presenting("member remove 1")).err())
+                .contains("is not an administrator");
 
         grown.await(
                 "the cluster is closed",

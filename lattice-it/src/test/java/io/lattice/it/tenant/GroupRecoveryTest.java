@@ -1,5 +1,6 @@
 package io.lattice.it.tenant;
 
+import io.lattice.it.cluster.TestCertificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -457,16 +458,29 @@ class GroupRecoveryTest {
 
     @Test
     void aNameWithoutAnIdReturnsWithItsDataOnlyForItsFormerClients() throws IOException {
-        grown = GrownCluster.start(CLUSTERS, "tables", 1, 1, "");
+        LatticeKind kind =
+                LatticeKind.growing(
+                        1,
+                        LatticeKind.CLOSED
+                                + "[tenants.tenant.default]\nidentities = [\"client\"]\n");
+        grown =
+                GrownCluster.start(
+                        CLUSTERS,
+                        TestCluster.Plan.secure(kind, 1, CLUSTERS.directory("tables")),
+                        1);
         cluster = grown.cluster();
         String base = Files.readString(cluster.node(0).config());
+        // The test's certificate has all of these identities, so it can use every tenant.
+        String former = TestCertificates.clientIdentity(1);
+        String next = TestCertificates.clientIdentity(2);
         Map<String, String> first =
-                Map.of("back", "a", "reused", "b", "given", "c", "rotated", "d");
+                Map.of("back", former, "reused", former, "given", former, "rotated", former);
         restartWithTables(base, first);
         first.keySet().forEach(name -> grown.put(0, name, "k", "old"));
 
-        restartWithTables(base, Map.of("rotated", "e"));
-        restartWithTables(base, Map.of("back", "a", "reused", "x", "given", "y", "rotated", "e"));
+        restartWithTables(base, Map.of("rotated", next));
+        restartWithTables(
+                base, Map.of("back", former, "reused", next, "given", next, "rotated", next));
 
         assertUnserved(0, "reused");
         awaitStatus("belongs to a different tenant");

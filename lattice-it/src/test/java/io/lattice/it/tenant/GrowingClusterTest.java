@@ -161,7 +161,8 @@ class GrowingClusterTest {
     void aCertificateChoosesItsTenantAndItsUserThroughARelayAndTenantsAreBalancedAutomatically() {
         TestCluster.Plan plan =
                 TestCluster.Plan.secure(
-                        LatticeKind.growing(1, "[placement]\nautomatic = true\n"),
+                        LatticeKind.growing(
+                                1, LatticeKind.CLOSED + "[placement]\nautomatic = true\n"),
                         2,
                         CLUSTERS.directory("secure"));
         GrownCluster grown = GrownCluster.start(CLUSTERS, plan, 1);

@@ -1,5 +1,6 @@
 package io.lattice.it.tenant;
 
+import io.lattice.it.cluster.Etcdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Nodes of an open cluster that did not see an identity being taken off.
+/// Nodes that did not see an identity being taken off.
 @Tag("faults")
 class MissedRevocationTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
@@ -27,7 +28,9 @@ class MissedRevocationTest {
                 GrownCluster.start(
                         CLUSTERS,
                         TestCluster.Plan.secure(
-                                LatticeKind.growing(1, ""), 4, CLUSTERS.directory("missed")),
+                                LatticeKind.growing(1, LatticeKind.CLOSED),
+                                4,
+                                CLUSTERS.directory("missed")),
                         1);
         TestCluster cluster = grown.cluster();
         int member = 2;
@@ -41,6 +44,7 @@ class MissedRevocationTest {
         revoked.put(relaying, "secret");
         grown.await("the member knows the tenant", () -> revoked.get(member).equals("secret"));
 
+        grown.openAtNextStart();
         cluster.takeDown(member);
         cluster.takeDown(relaying);
         Command.Result untold = operator.lattice("tenant set acme --identity=kept");
@@ -70,7 +74,8 @@ class MissedRevocationTest {
         // The tenant also lists the nodes' identities, which must not keep them apart.
         LatticeKind kind =
                 new LatticeKind(
-                        "[tenants.tenant.acme]\nidentities = [\"server\", \"host0\", \"host1\", \"host2\", \"former\"]");
+                        LatticeKind.CLOSED
+                                + "[tenants.tenant.acme]\nidentities = [\"server\", \"host0\", \"host1\", \"host2\", \"former\"]");
         GrownCluster grown =
                 GrownCluster.start(
                         CLUSTERS, TestCluster.Plan.secure(kind, 3, CLUSTERS.directory("files")), 3);
@@ -94,8 +99,13 @@ class MissedRevocationTest {
         cluster.awaitReady();
 
         assertThat(former.get(0)).isEqualTo(DENIED);
-        grown.await("the new disk has the revocation", () -> former.get(2).equals(DENIED));
-        assertThat(Certified.issue(grown, "stranger").get(2)).isEmpty();
+        grown.await(
+                "the new disk has the revocation",
+                () ->
+                        Etcdctl.of(cluster, 2)
+                                .run(former.presenting("get key"))
+                                .err()
+                                .contains("has been revoked"));
         Path catalog = cluster.node(2).directory().resolve("data/CATALOG");
         grown.await("the catalog has the revocation", () -> Files.exists(catalog));
         assertThat(Files.readString(catalog, StandardCharsets.ISO_8859_1))

@@ -43,7 +43,10 @@ class SavedAccessTest {
                 GrownCluster.start(
                         CLUSTERS,
                         TestCluster.Plan.secure(
-                                LatticeKind.growing(1, "[backup]\nto = \"%s\"\n".formatted(backup)),
+                                LatticeKind.growing(
+                                        1,
+                                        LatticeKind.CLOSED
+                                                + "[backup]\nto = \"%s\"\n".formatted(backup)),
                                 1,
                                 CLUSTERS.directory(name)),
                         1);
@@ -53,6 +56,7 @@ class SavedAccessTest {
         stranger = Certified.issue(grown, "stranger");
         operator.lattice("tenant create acme --identity=acme").orThrow();
         customer.put(0, "old");
+        grown.openAtNextStart();
         operator.lattice("backup now").orThrow();
     }
 
@@ -61,6 +65,7 @@ class SavedAccessTest {
         operator.lattice("backup now").orThrow();
         cluster.takeAllDown();
         cluster.wipe(0);
+        operator.grown().openAtNextStart();
     }
 
     private void awaitStoredAccess() {
@@ -89,6 +94,7 @@ class SavedAccessTest {
         TestCluster.deleteTree(backup);
         cluster.startAll();
         assertThat(List.of(operator.get(0), customer.get(0), stranger.get(0))).isEqualTo(expected);
+        operator.grown().closeByCommand();
         operator.lattice("tenant create acme --identity=acme").orThrow();
         assertThat(customer.get(0)).isEmpty();
     }

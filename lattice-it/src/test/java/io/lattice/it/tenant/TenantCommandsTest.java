@@ -67,6 +67,18 @@ class TenantCommandsTest {
     }
 
     @Test
+    void identitiesAndServerNamesAreRefusedWithoutTls() {
+        for (String words :
+                List.of(
+                        "tenant create listed --identity=listed",
+                        "tenant set old --server-name=old.test",
+                        "tenant set default --identity=listed")) {
+            assertRefused(grown.lattice(words.split(" ")), "the client port has no TLS");
+        }
+        assertThat(grown.lattice("tenant", "list").orThrow().out()).doesNotContain("listed");
+    }
+
+    @Test
     void aTenantIsCreatedChangedMovedSuspendedAndErased() {
         assertThat(
                         grown.lattice(
@@ -75,8 +87,8 @@ class TenantCommandsTest {
                                         "acme",
                                         "--group",
                                         "g1",
-                                        "--identity",
-                                        "acme-client",
+                                        "--requests-per-second",
+                                        "9000",
                                         "--stored-bytes",
                                         "1GiB")
                                 .orThrow()
@@ -94,7 +106,7 @@ class TenantCommandsTest {
                                         "stored-bytes")
                                 .orThrow()
                                 .out())
-                .containsPattern("identity +acme-client")
+                .containsPattern("requests-per-second +9,?000")
                 .containsPattern("lease-ttl-max +10")
                 .doesNotContain("stored-bytes");
         assertThat(grown.lattice("tenant", "move", "acme", "--to", "g2").orThrow().out())

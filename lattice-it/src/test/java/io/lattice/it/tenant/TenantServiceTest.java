@@ -38,7 +38,7 @@ class TenantServiceTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
 
     private static final String ADDRESS = "127.0.0.1";
-    private static final String BLUE_NAME = "blue.lattice.test";
+    private static final String SERVER_NAME = "named.lattice.test";
 
     private static final String TENANTS =
             """
@@ -49,7 +49,8 @@ class TenantServiceTest {
             lease_ttl_max_ms = 30000
             [tenants.tenant.blue]
             identities = ["spiffe://test/blue"]
-            server_names = ["blue.lattice.test"]
+            [tenants.tenant.named]
+            server_names = ["named.lattice.test"]
             [tenants.tenant.small]
             identities = ["small-client"]
             qps_limit = 5
@@ -62,11 +63,12 @@ class TenantServiceTest {
 
     @BeforeAll
     static void start() {
-        cluster = CLUSTERS.secure("lattice", new LatticeKind(TENANTS), 1);
+        cluster = CLUSTERS.secure("lattice", new LatticeKind(LatticeKind.CLOSED + TENANTS), 1);
         tls = Objects.requireNonNull(cluster.tls());
         tls.issueClient("acme-client", "DNS:acme");
         tls.issueClient("someone", "URI:spiffe://test/blue");
         tls.issueClient("small-client", "DNS:small");
+        tls.issueClient("unlisted", "DNS:unlisted");
     }
 
     @AfterEach
@@ -95,10 +97,10 @@ class TenantServiceTest {
 
     @Test
     void serverNameStandsForATenantOnlyWhereTheCertificateNamesNone() {
-        put(kv(connect("client", BLUE_NAME)), "sni", "blue's");
+        put(kv(connect("client", SERVER_NAME)), "sni", "by name");
 
-        assertThat(get(kv(connect("someone", ADDRESS)), "sni")).isEqualTo("blue's");
-        assertThat(get(kv(connect("acme-client", BLUE_NAME)), "sni")).isEmpty();
+        assertThat(get(kv(connect("unlisted", SERVER_NAME)), "sni")).isEqualTo("by name");
+        assertThat(get(kv(connect("acme-client", SERVER_NAME)), "sni")).isEmpty();
         assertThat(get(kv(connect("client", ADDRESS)), "sni")).isEmpty();
     }
 

@@ -83,7 +83,7 @@ public final class CatalogManifest implements ManifestSource {
             String defaultTenant,
             boolean founder)
             throws IOException {
-        this.file = new CheckedFile<>(dataDirectory.resolve("CATALOG"), CatalogCopy.parser());
+        this.file = fileIn(dataDirectory);
         this.defaults = defaults;
         this.defaultTenant = defaultTenant;
         this.configured = configured.tenants();
@@ -97,6 +97,20 @@ public final class CatalogManifest implements ManifestSource {
         }
         this.held = hold(copy, parse(copy, CatalogDocuments.empty(FIRST)), first);
         warnIfIgnored();
+    }
+
+    /// Returns whether the copy in a data directory defines the tenants or closes the cluster.
+    static boolean overridesConfiguration(Path dataDirectory) throws IOException {
+        CatalogCopy copy = fileIn(dataDirectory).read();
+        if (copy == null) {
+            return false;
+        }
+        CatalogDocuments documents = parse(copy, CatalogDocuments.empty(FIRST));
+        return !documents.isEmpty() || documents.draft().access().getAdministratorsCount() > 0;
+    }
+
+    private static CheckedFile<CatalogCopy> fileIn(Path dataDirectory) {
+        return new CheckedFile<>(dataDirectory.resolve("CATALOG"), CatalogCopy.parser());
     }
 
     static CatalogDocuments parse(CatalogCopy copy, CatalogDocuments earlier) throws IOException {

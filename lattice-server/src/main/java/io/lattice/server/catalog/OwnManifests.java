@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record OwnManifests(CatalogManifest source, @Nullable AgreedManifest agreed)
         implements Manifests {
     static OwnManifests open(LatticeConfig config) throws IOException {
+        ConfiguredIdentities.requireEnforceable(config);
         Manifest configured = TenantMapping.standalone(config).current();
         if (!config.cluster().join().isEmpty()) {
             return new OwnManifests(catalogOver(config, configured), null);

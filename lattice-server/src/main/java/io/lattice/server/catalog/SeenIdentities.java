@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import java.util.stream.Collectors;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Maps;
 import com.google.common.collect.SetMultimap;
@@ -56,10 +57,24 @@ public final class SeenIdentities {
             throws IOException {
         this.configuredAdministrators = configuredAdministrators;
         this.source = source;
-        this.file = new CheckedFile<>(dataDirectory.resolve("LISTED"), AccessDocument.parser());
+        this.file = fileIn(dataDirectory);
         this.saved = Objects.requireNonNullElse(file.read(), AccessDocument.getDefaultInstance());
         revoked.addAll(saved.getRevokedList());
         saved.getSharedList().forEach(first -> listed.put(first.getIdentity(), first.getTenant()));
+    }
+
+    private static CheckedFile<AccessDocument> fileIn(Path dataDirectory) {
+        return new CheckedFile<>(dataDirectory.resolve("LISTED"), AccessDocument.parser());
+    }
+
+    /// Returns the identities that were listed when the node of a data directory last ran.
+    static Set<String> listedIn(Path dataDirectory) throws IOException {
+        AccessDocument stored = fileIn(dataDirectory).read();
+        return stored == null
+                ? Set.of()
+                : stored.getSharedList().stream()
+                        .map(FirstListing::getIdentity)
+                        .collect(Collectors.toSet());
     }
 
     /// Notes what the source's manifest lists, and returns it with all that is remembered. It may

@@ -88,6 +88,21 @@ public final class SeenNames implements FormerNames {
                 .build();
     }
 
+    /// Returns whether the node has seen no manifest yet.
+    synchronized boolean isEmpty() {
+        return names.isEmpty();
+    }
+
+    /// Returns whether the last manifest had these server names for a tenant without an id or identities.
+    /// The default tenant has no record, and its server names admit nobody else.
+    synchronized boolean hasServed(String tenant, List<String> serverNames) {
+        NameRecord known = names.get(new Key(NameRecord.Kind.TENANT, tenant, ""));
+        return tenant.equals(defaultTenant)
+                || (known != null
+                        && !known.getGone()
+                        && known.getHoldersList().containsAll(serverNames));
+    }
+
     /// Notes a manifest's names, and returns it with [#NEW_OWNER] as the id of each new owner. It may write the file.
     public synchronized Manifest update(Manifest manifest) {
         if (manifest.groups().isEmpty()) {

@@ -139,6 +139,7 @@ final class NodeReports implements ViewExchange.Source {
         if (manifests instanceof OwnManifests own) {
             report.addAllCatalogRivals(own.source().rivalNodes());
         }
+        report.addAllAccessProblems(AccessProblems.of(config, access.tenants().get(), viewer));
         if (viewer.isAdministrator()) {
             report.setOpenToUnlisted(isOpenToUnlisted())
                     .setBackupTo(Objects.toString(config.backup().to(), ""));
@@ -196,8 +197,6 @@ final class NodeReports implements ViewExchange.Source {
                 && config.tenants().defaultTenantOpen()
                 && manifest.access().administrators().isEmpty()
                 && (manifest.tenants().size() > 1
-                        || manifest.tenants().values().stream()
-                                .anyMatch(tenant -> !tenant.access().identities().isEmpty())
                         || parts.directory().hosted().stream()
                                 .anyMatch(NodeReports::holdsManifest));
     }

@@ -1,5 +1,12 @@
 package io.lattice.server.node;
 
+import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.InspectGrpc;
+import io.lattice.proto.admin.TenantProblem;
+import io.lattice.proto.admin.CloseClusterRequest;
+import io.lattice.proto.admin.AccessStatus;
+import io.lattice.proto.admin.AdminGrpc;
+import org.junit.jupiter.api.BeforeEach;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -37,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A node with `admin.identities` and a closed default tenant.
+/// Who administers a node whose configuration gives identities to tenants.
 @Timeout(60)
 final class AdministratorsTest {
     private static final String ACCESS =
@@ -60,11 +67,13 @@ final class AdministratorsTest {
 
     private final List<ManagedChannel> channels = new ArrayList<>();
     private DevCertificates ca;
+    private TlsFiles server;
+    private int raftPort;
     private int port;
 
     @Test
     void onlyAdministratorsAdministerAndUnlistedCertificatesGetNoTenant() throws Exception {
-        LatticeNode node = start();
+        LatticeNode node = start(ACCESS);
         try {
             Channel operator = connect("operator");
             Metadata headers = new Metadata();
@@ -101,7 +110,7 @@ final class AdministratorsTest {
     @Test
     @Tag("faults")
     void aTenantThatOpensConnectionsWithoutEndLeavesSomeToTheOthers() throws Exception {
-        LatticeNode node = start();
+        LatticeNode node = start(ACCESS);
         try {
             int open = 0;
             while (isServed(connect("acme"))) {
@@ -134,11 +143,95 @@ final class AdministratorsTest {
                 .hasMessageContainingAll("admin.identities", "tenants.default_tenant_open");
     }
 
-    private LatticeNode start() throws Exception {
+    @Test
+    void newIdentitiesAndServerNamesNeedTlsAndAClosedCluster() {
+        for (String key : List.of("identities", "server_names")) {
+            String table = "[tenants.tenant.acme]\n%s = [\"acme\"]\n".formatted(key);
+
+            assertThatThrownBy(() -> start(table))
+                    .hasMessageContainingAll("the cluster is open", "default_tenant_open = false");
+            assertThatThrownBy(
+                            () -> LatticeNode.start(PlainConfig.of(root, "n1", 2380, 2379, table)))
+                    .hasMessageContaining("has no TLS");
+        }
+    }
+
+    /// The node is in the state in which an upgrade leaves an open cluster with tenants.
+    @Test
+    void anOpenClusterWithCustomersIsAdministeredOnlyByListedCertificates() throws Exception {
+        start(ACCESS).stop();
+        String open = ACCESS.substring(ACCESS.indexOf("[tenants.tenant.default]"));
+        assertThatThrownBy(() -> start(open.replace("\"acme\"", "\"acme\", \"new\"")))
+                .hasMessageContaining("the cluster is open");
+        CloseClusterRequest closing =
+                CloseClusterRequest.newBuilder()
+                        .addAllAdministrators(List.of("listed", "unlisted"))
+                        .build();
+        LatticeNode node = start(open);
+        try {
+            Channel unlisted = connect("unlisted");
+            Channel listed = connect("listed");
+            Channel acme = connect("acme");
+
+            List.of(unlisted, listed, acme).forEach(AdministratorsTest::range);
+            assertThatThrownBy(() -> AdminGrpc.newBlockingStub(unlisted).closeCluster(closing))
+                    .hasMessageContainingAll("PERMISSION_DENIED", "admin.identities");
+            assertThat(accessProblems(unlisted)).hasSize(1);
+            assertThat(accessProblems(listed)).hasSize(1);
+            assertThat(accessProblems(acme)).isEmpty();
+
+            await().ignoreException(StatusRuntimeException.class)
+                    .until(() ->
+                            AdminGrpc.newBlockingStub(listed).closeCluster(closing).getState()
+                                    == AccessStatus.State.CLOSED);
+
+            assertThat(accessProblems(listed)).isEmpty();
+        } finally {
+            channels.forEach(ManagedChannel::shutdownNow);
+            node.stop();
+        }
+        aClosedClusterWithCustomersServesNobodyWithoutTls();
+    }
+
+    private void aClosedClusterWithCustomersServesNobodyWithoutTls() throws Exception {
+        LatticeNode node = start("insecure = true", "");
+        ManagedChannel plain =
+                NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+        try {
+            assertThatThrownBy(() -> range(plain)).hasMessageContaining("has no TLS");
+        } finally {
+            plain.shutdownNow();
+            node.stop();
+        }
+    }
+
+    private static List<TenantProblem> accessProblems(Channel client) {
+        return InspectGrpc.newBlockingStub(client)
+                .status(NodeReportRequest.getDefaultInstance())
+                .getAccessProblemsList();
+    }
+
+    @BeforeEach
+    void prepare() throws Exception {
         ca = DevCertificates.createCa(root.resolve("tls"), Instant.now());
-        TlsFiles server = ca.createServer("n1", "n1", "localhost", "127.0.0.1");
+        server = ca.createServer("n1", "n1", "localhost", "127.0.0.1");
         var ports = TestNode.addresses(2);
+        raftPort = ports.getFirst().port();
         port = ports.getLast().port();
+    }
+
+    private LatticeNode start(String access) throws Exception {
+        return start(
+                """
+                tls_chain_path = "%s"
+                tls_key_path = "%s"
+                client_ca_path = "%s"
+                """
+                        .formatted(server.chain(), server.key(), server.ca()),
+                access);
+    }
+
+    private LatticeNode start(String security, String access) throws Exception {
         String toml =
                 """
                 [cluster]
@@ -146,9 +239,7 @@ final class AdministratorsTest {
                 raft_bind = "127.0.0.1:%d"
                 [listeners.grpc]
                 bind = "127.0.0.1:%d"
-                tls_chain_path = "%s"
-                tls_key_path = "%s"
-                client_ca_path = "%s"
+                %s
                 max_connections = %d
                 [paths]
                 data_dir = "data"
@@ -156,15 +247,9 @@ final class AdministratorsTest {
                 [telemetry]
                 enabled = false
                 """
-                        .formatted(
-                                ports.getFirst().port(),
-                                port,
-                                server.chain(),
-                                server.key(),
-                                server.ca(),
-                                CONNECTIONS_MAX);
+                        .formatted(raftPort, port, security, CONNECTIONS_MAX);
         return LatticeNode.start(
-                ConfigLoader.load(toml + ACCESS, "test", root, Map.of(), Map.of()));
+                ConfigLoader.load(toml + access, "test", root, Map.of(), Map.of()));
     }
 
     private Channel connect(String name) throws IOException {
