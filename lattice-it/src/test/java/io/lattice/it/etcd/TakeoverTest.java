@@ -70,7 +70,7 @@ class TakeoverTest {
         assertThat(value(0)).isEqualTo("saved");
         Path member = members.data(0).resolve("member");
         assertThat(member.resolve("wal")).isDirectory();
-        assertThat(member.resolve("snap/db")).content().contains("not a backup");
+        assertThat(member.resolve("snap/db/README")).content().contains("not a backup");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(member)))
                 .isEqualTo("rwx------");
         assertThat(etcdutl("snapshot", "status", member.resolve("snap/db").toString()).exit())

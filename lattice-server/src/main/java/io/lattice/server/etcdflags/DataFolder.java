@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 ///
 ///     member/data/                    Lattice's store
 ///     member/wal/                     the Raft log, unless `--wal-dir` names another place
-///     member/snap/db                  a note for tools that look for etcd's database
+///     member/snap/db/                 a directory with a note, in the place of etcd's database
 ///     member/initial-cluster*         see [InitialMembers]
 ///
 /// A directory of version 0.2.0 has these files at its top, and keeps that layout.
@@ -34,11 +34,12 @@ public final class DataFolder {
     private static final String NOTE_START = "This is not an etcd database";
     private static final String NOTE_REASON = "This member runs Lattice";
 
-    /// The note is not empty, because etcd would take an empty file for a new database.
+    private static final String NOTE_FILE = "README";
+
     private static final String NOTE =
             """
             %s, and a copy of it is not a backup.
-            %s, which keeps its data in ../data and its log in ../wal.
+            %s, which keeps its data in member/data and its log in member/wal.
             To make a backup, run: etcdctl snapshot save FILE
             In place of etcdutl defrag and hashkv, run: etcdctl defrag, etcdctl endpoint hashkv
             """
@@ -70,13 +71,21 @@ public final class DataFolder {
     /// Returns whether the directory holds the data of a real etcd.
     static boolean isOfEtcd(Path folder) throws IOException {
         Path database = database(folder);
-        if (!FileTrees.exists(database) || FileTrees.isDirectory(database)) {
-            return EtcdDirectory.hasLog(folder.resolve(MEMBER).resolve(LOG));
+        if (FileTrees.exists(database) && !FileTrees.isDirectory(database)) {
+            return !isNote(database);
         }
-        try (InputStream in = Files.newInputStream(database)) {
+        // A database that is copied to this path lands inside the directory.
+        return EtcdDirectory.hasLog(folder.resolve(MEMBER).resolve(LOG))
+                || FileTrees.list(database).stream()
+                        .anyMatch(file -> !String.valueOf(file.getFileName()).startsWith(NOTE_FILE));
+    }
+
+    /// Returns whether a file is the note, which versions up to 0.6.0 keep in the place of the database.
+    private static boolean isNote(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
             // Either sentence identifies the note, so a flipped bit does not make it a database.
             String start = new String(in.readNBytes(NOTE.length()), StandardCharsets.ISO_8859_1);
-            return !start.startsWith(NOTE_START) && !start.contains(NOTE_REASON);
+            return start.startsWith(NOTE_START) || start.contains(NOTE_REASON);
         }
     }
 
@@ -159,13 +168,19 @@ public final class DataFolder {
         }
     }
 
+    /// Puts a directory in the place of etcd's database. A job that copies a file from there then fails, instead of
+    /// saving something that cannot be restored.
     static void markHome(Path home) throws IOException {
-        Path note = home.resolve(DATABASE);
-        if (!FileTrees.exists(note)) {
+        Path database = home.resolve(DATABASE);
+        if (FileTrees.isFile(database) && isNote(database)) {
+            Files.delete(database);
+        }
+        if (!FileTrees.exists(database)) {
             FileTrees.createPrivateDirectory(home);
             FileTrees.createPrivateDirectory(home.resolve(LOG));
-            FileTrees.createPrivateDirectory(note.resolveSibling(""));
-            FileTrees.replace(note, NOTE);
+            FileTrees.createPrivateDirectory(database.resolveSibling(""));
+            FileTrees.createPrivateDirectory(database);
+            FileTrees.replace(database.resolve(NOTE_FILE), NOTE);
         }
     }
 }

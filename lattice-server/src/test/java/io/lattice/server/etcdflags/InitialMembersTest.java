@@ -101,12 +101,28 @@ class InitialMembersTest {
     }
 
     @Test
-    void aDamagedNoteIsNoDatabaseOfEtcd() throws Exception {
+    void theNoteOfAnEarlierVersionIsNoDatabaseAndBecomesADirectory() throws Exception {
+        Path database = Files.createDirectories(directory.resolve("member/snap")).resolve("db");
+        Files.writeString(
+                database,
+                "This is not an etcd database, and a copy of it is not a backup.\nThis member runs Lattice");
+        EveryBit.forEach(
+                database,
+                bit -> assertThat(DataFolder.isOfEtcd(directory)).as("bit %d", bit).isFalse());
+
         DataFolder.mark(directory);
 
-        EveryBit.forEach(
-                directory.resolve("member/snap/db"),
-                bit -> assertThat(DataFolder.isOfEtcd(directory)).as("bit %d", bit).isFalse());
+        assertThat(database).isDirectory();
+        assertThat(DataFolder.isOfEtcd(directory)).isFalse();
+    }
+
+    @Test
+    void aDatabaseThatIsCopiedIntoTheDirectoryIsNotIgnored() throws Exception {
+        DataFolder.mark(directory);
+
+        Files.write(directory.resolve("member/snap/db/snapshot.db"), new byte[4096]);
+
+        assertThat(DataFolder.isOfEtcd(directory)).isTrue();
     }
 
     private static void begun(Path folder, String name, String members) throws IOException {
