@@ -111,6 +111,6 @@ class GroupsStatusTest {
 
         await("status", 1, other + " on n2");
         grown.put(0, "acme", "k", "later");
-        await("backup status", 0, "were saved to " + other);
+        await("backup status", 1, "cannot see the backup in");
     }
 }

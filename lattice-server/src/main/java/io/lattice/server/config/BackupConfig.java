@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param to where backups are written; null if continuous backup is off
 /// @param interval the shortest time between two segments of a tenant
-/// @param retention how far back every revision stays restorable
+/// @param retention how far back every revision stays restorable, at least
 /// @param holdMax how long compacted history is kept for a backup that makes no progress
 /// @param keyring where the keys come from; null if backups are not encrypted
 public record BackupConfig(

@@ -77,7 +77,8 @@ public final class DataFolder {
         // A database that is copied to this path lands inside the directory.
         return EtcdDirectory.hasLog(folder.resolve(MEMBER).resolve(LOG))
                 || FileTrees.list(database).stream()
-                        .anyMatch(file -> !String.valueOf(file.getFileName()).startsWith(NOTE_FILE));
+                        .anyMatch(
+                                file -> !String.valueOf(file.getFileName()).startsWith(NOTE_FILE));
     }
 
     /// Returns whether a file is the note, which versions up to 0.6.0 keep in the place of the database.

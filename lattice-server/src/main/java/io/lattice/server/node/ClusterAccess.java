@@ -214,6 +214,11 @@ final class ClusterAccess implements AutoCloseable {
         new AdoptionHandlers(parts.directory(), resources).addTo(service);
     }
 
+    /// Serves the leaders' questions about this node's backup. This must precede [#offer].
+    void offerBackup(BackupPeers peers) {
+        peers.connect(service, client);
+    }
+
     /// Lets other nodes describe this one to their clients.
     void offerViews(ViewExchange offered, TenantAdmission admission) {
         clients = admission;

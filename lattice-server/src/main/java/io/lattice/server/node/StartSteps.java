@@ -16,14 +16,18 @@ import io.lattice.raft.ClusterLife;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.server.adoption.SourceLinks;
+import io.lattice.server.backup.objects.FolderCheck;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.backup.shipping.TenantFolders;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.SavedTenants;
+import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.UnfinishedRestore;
+import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -52,8 +56,10 @@ final class StartSteps {
         PortTls clientTls = ClientPortMapping.tls(config, certificates);
         NodeTls peerTls = loadPeerTls(certificates);
         Manifests manifests = rollback.add(Manifests.open(config, certificates));
-        BackupShipper backup = createBackup();
+        BackupPeers backupPeers = new BackupPeers(config, () -> manifests.source().current());
+        BackupShipper backup = createBackup(backupPeers);
         ClusterAccess access = reachCluster(manifests, peerTls, backup);
+        access.offerBackup(backupPeers);
         NodeContext node = createContext(manifests, access, responses);
 
         RaftHost raft = startRaft(node);
@@ -98,10 +104,28 @@ final class StartSteps {
         return tls;
     }
 
-    private @Nullable BackupShipper createBackup() {
+    private @Nullable BackupShipper createBackup(BackupPeers peers)
+            throws IOException, InterruptedException {
+        requireWritableBackup();
         return config.backup().to() == null
                 ? null
-                : rollback.add(new BackupShipper(config.backup(), life));
+                : rollback.add(new BackupShipper(config.backup(), life, peers));
+    }
+
+    /// Refuses only a node without data. A share that is away must not keep a cluster from starting again, or from
+    /// being restored. The backup's status fails in that case.
+    private void requireWritableBackup() throws IOException, InterruptedException {
+        Path data = config.paths().dataDir();
+        if (config.backup().to() == null
+                || (FileTrees.isDirectory(data)
+                        && (RaftHost.nodeOf(data).isPresent()
+                                || RestoredState.isAnyWaiting(data)))) {
+            return;
+        }
+        String problem = new FolderCheck(config.backup().to()).writingProblem();
+        if (!problem.isEmpty()) {
+            throw new IOException("backup.to: " + problem);
+        }
     }
 
     private ClusterAccess reachCluster(

@@ -125,6 +125,6 @@ public record SavedData(TimelineId timeline, ObjectName last) {
     /// Names the data in a message.
     public String describe() {
         return "%s up to revision %d of %s"
-                .formatted(timeline.tenant(), last.revision(), Moments.format(last.second()));
+                .formatted(timeline.tenant(), last.revision(), Moments.format(last.savedSecond()));
     }
 }

@@ -25,7 +25,7 @@ public record StandbyAge(long second) {
                 reports.stream()
                         .filter(report -> report.sequence() == segment.sequence())
                         .mapToLong(TimelineCoverage::second)
-                        .reduce(segment.second(), Math::max));
+                        .reduce(segment.coveredSecond(), Math::max));
     }
 
     private Duration age() {

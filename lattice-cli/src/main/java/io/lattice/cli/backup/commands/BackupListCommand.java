@@ -11,9 +11,11 @@ import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.Task;
+import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -80,6 +82,10 @@ final class BackupListCommand implements Callable<Integer> {
             if (!owners.owner().isEmpty()) {
                 contents.addNotes("cluster incarnation " + owners.owner() + " owns the location");
             }
+            Duration retention = owners.retention(Duration.ZERO);
+            if (!retention.isZero()) {
+                contents.addNotes("the retention is " + Durations.format(retention));
+            }
             owners.contenders()
                     .forEach(life ->
                             contents.addNotes(
@@ -110,8 +116,8 @@ final class BackupListCommand implements Callable<Integer> {
                 contents.addSpansBuilder()
                         .setFirstRevision(span.first().revision())
                         .setLastRevision(span.last().revision())
-                        .setFirstSecond(span.first().second())
-                        .setLastSecond(span.last().second()));
+                        .setFirstSecond(span.firstSecond())
+                        .setLastSecond(span.lastSecond()));
         return contents;
     }
 
@@ -136,8 +142,8 @@ final class BackupListCommand implements Callable<Integer> {
                     id.tenant(),
                     id.id(),
                     span.first().revision() + "-" + span.last().revision(),
-                    Moments.format(span.first().second()),
-                    Moments.format(span.last().second()),
+                    Moments.format(span.firstSecond()),
+                    Moments.format(span.lastSecond()),
                     Timeline.only(ObjectName.Base.class, objects).size(),
                     Timeline.only(ObjectName.Segment.class, objects).size(),
                     Table.bytes(timeline.bytes(objects)),

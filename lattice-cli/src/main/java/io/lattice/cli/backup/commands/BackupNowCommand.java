@@ -201,12 +201,12 @@ final class BackupNowCommand implements Callable<Integer> {
                     .printf(
                             "lattice: tenant %s is backed up to revision %d%n",
                             found.getTenant(), mark.getRevision());
-            if (!mark.getConflict().isEmpty()) {
+            String problem =
+                    mark.getConflict().isEmpty() ? mark.getPruneFailure() : mark.getConflict();
+            if (!problem.isEmpty()) {
                 spec.commandLine()
                         .getErr()
-                        .printf(
-                                "lattice: warning: tenant %s: %s%n",
-                                found.getTenant(), mark.getConflict());
+                        .printf("lattice: warning: tenant %s: %s%n", found.getTenant(), problem);
             }
             return true;
         }

@@ -6,15 +6,12 @@ import io.lattice.cli.backup.restore.TenantArchive;
 import io.lattice.cli.terminal.Confirmation;
 import io.lattice.cli.terminal.ProgressBar;
 import io.lattice.cli.terminal.Table;
-import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Owners;
-import io.lattice.server.backup.format.TenantFolder;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
-import io.lattice.server.config.BackupConfig;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
@@ -22,12 +19,9 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -43,7 +37,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Delete the parts of a backup that are older than the retention, including ended timelines and erased tenants.",
-            "A running cluster prunes its current timelines automatically."
+            "A running cluster prunes its current timelines and its erased tenants automatically."
         })
 final class BackupPruneCommand implements Callable<Integer> {
 
@@ -63,7 +57,7 @@ final class BackupPruneCommand implements Callable<Integer> {
             names = "--retention",
             paramLabel = "TIME",
             description =
-                    "How far back restores must remain possible, such as 7d (default: the retention that the cluster has recorded in the backup, or the one in --config if that is longer).")
+                    "How far back restores must remain possible, such as 7d (default: the retention that the cluster has recorded in the backup, or the one in --config if that is longer). Without --tenant, a shorter value is recorded, and the cluster prunes by it from then on.")
     private @Nullable String retention;
 
     @Option(
@@ -91,7 +85,8 @@ final class BackupPruneCommand implements Callable<Integer> {
         }
         try (Archive archive = source.open(environment)) {
             List<TenantArchive> tenants = Task.map(archive.tenants(tenant), archive::tenant);
-            long oldestSecond = timelineId == null ? oldestSecond(archive) : Long.MIN_VALUE;
+            Duration kept = timelineId == null ? retention(archive.owners()) : null;
+            long oldestSecond = kept == null ? Long.MIN_VALUE : oldestSecond(kept);
             List<Cut> cuts = new ArrayList<>();
             for (TenantArchive saved : tenants) {
                 cuts.addAll(
@@ -100,14 +95,52 @@ final class BackupPruneCommand implements Callable<Integer> {
                                 : List.of(whole(saved, timelineId)));
             }
             cuts.forEach(this::print);
-            if (!dryRun) {
-                delete(archive.store(), cuts);
-                for (TenantArchive saved : tenants) {
-                    forgetErasures(archive.store(), saved, oldestSecond);
-                }
+            Duration shorter = kept != null && shortens(archive.owners(), kept) ? kept : null;
+            if (dryRun) {
+                return ExitCode.OK;
+            }
+            int count = cuts.stream().mapToInt(cut -> cut.objects.size()).sum();
+            if (count > 0) {
+                confirmation.require("Delete " + count + " objects?");
+                delete(archive.store(), cuts, count);
+            } else if (shorter != null) {
+                confirmation.require("Shorten the retention?");
+            }
+            for (TenantArchive saved : tenants) {
+                List<Timeline> left =
+                        saved.all().stream()
+                                .filter(timeline -> !saved.hasExpired(timeline, oldestSecond))
+                                .toList();
+                saved.folder().forgetErasures(archive.store(), left, oldestSecond);
+            }
+            if (shorter != null) {
+                record(archive.store(), shorter);
             }
         }
         return ExitCode.OK;
+    }
+
+    /// Returns whether a retention is to replace the recorded one, and says so.
+    private boolean shortens(Owners owners, Duration kept) {
+        Owners.Settings recorded = owners.settingsOf(owners.owner());
+        if (tenant != null || recorded == null || kept.compareTo(recorded.retention()) >= 0) {
+            return false;
+        }
+        spec.commandLine()
+                .getOut()
+                .printf(
+                        "This shortens the recorded retention from %s to %s. A node with a longer backup.retention raises it again.%n",
+                        Durations.format(recorded.retention()), Durations.format(kept));
+        return true;
+    }
+
+    /// The notes are listed again, because the cluster may have changed its key meanwhile.
+    private static void record(ObjectStore store, Duration kept) throws IOException {
+        Owners owners = Owners.list(store);
+        Owners.Settings recorded = owners.settingsOf(owners.owner());
+        if (recorded != null) {
+            owners.writeSettings(store, recorded.withRetention(kept));
+        }
     }
 
     /// The objects to delete from a timeline, oldest first.
@@ -172,36 +205,8 @@ final class BackupPruneCommand implements Callable<Integer> {
         }
     }
 
-    /// Removes what is left of erased tenants once their objects are deleted. A mark goes last, so that an
-    /// interrupted prune can be run again.
-    private static void forgetErasures(ObjectStore store, TenantArchive saved, long oldestSecond)
-            throws IOException {
-        TenantFolder folder = saved.folder();
-        List<Timeline> kept =
-                saved.all().stream()
-                        .filter(timeline -> !saved.hasExpired(timeline, oldestSecond))
-                        .toList();
-        for (ErasureMark erasure : folder.erasures()) {
-            if (erasure.second() >= oldestSecond
-                    || kept.stream().anyMatch(timeline -> folder.ends(erasure, timeline))) {
-                continue;
-            }
-            for (TimelineId id : folder.timelines()) {
-                if (id.ordinal() <= erasure.timeline().ordinal()) {
-                    store.discardUploads(id.toString(), Instant.ofEpochSecond(oldestSecond));
-                    store.removeEmptyFolder(id.toString());
-                }
-            }
-            store.delete(erasure.path());
-            if (!folder.timelines().contains(erasure.timeline())) {
-                folder.forget(store, erasure.timeline());
-            }
-        }
-    }
-
     /// Returns the earliest time that stays restorable, and prints it.
-    private long oldestSecond(Archive archive) throws IOException {
-        Duration kept = retention(archive.owners());
+    private long oldestSecond(Duration kept) {
         long oldest = Instant.now().minus(kept).getEpochSecond();
         spec.commandLine()
                 .getOut()
@@ -213,21 +218,12 @@ final class BackupPruneCommand implements Callable<Integer> {
 
     private Duration retention(Owners owners) throws IOException {
         if (retention == null) {
-            BackupConfig configured = source.configured(environment);
-            Stream<Duration> recorded =
-                    Stream.concat(Stream.of(owners.owner()), owners.contenders().stream())
-                            .map(owners::settingsOf)
-                            .filter(Objects::nonNull)
-                            .map(Owners.Settings::retention);
-            return Stream.concat(
-                            recorded,
-                            Stream.ofNullable(configured)
-                                    .filter(config -> config.to() != null)
-                                    .map(BackupConfig::retention))
-                    .max(Comparator.naturalOrder())
-                    .orElseThrow(() ->
-                            new IOException(
-                                    "the retention is unknown, because the backup does not record one. Pass the cluster's backup.retention as --retention, or a node's configuration file as --config."));
+            Duration known = owners.retention(source.configuredRetention(environment));
+            if (known.isZero()) {
+                throw new IOException(
+                        "the retention is unknown, because the backup does not record one. Pass the cluster's backup.retention as --retention, or a node's configuration file as --config.");
+            }
+            return known;
         }
         Duration given = Durations.parse(retention);
         if (given == null || given.isZero()) {
@@ -239,12 +235,7 @@ final class BackupPruneCommand implements Callable<Integer> {
         return given;
     }
 
-    private void delete(ObjectStore store, List<Cut> cuts) throws IOException {
-        int count = cuts.stream().mapToInt(cut -> cut.objects.size()).sum();
-        if (count == 0) {
-            return;
-        }
-        confirmation.require("Delete " + count + " objects?");
+    private void delete(ObjectStore store, List<Cut> cuts, int count) throws IOException {
         try (ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
             progress.begin("deleting", count);
             for (Cut cut : cuts) {

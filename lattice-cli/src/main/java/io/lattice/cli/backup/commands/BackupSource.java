@@ -135,9 +135,17 @@ public final class BackupSource {
     }
 
     /// Returns the settings of the configuration file, or null if none is named.
-    @Nullable BackupConfig configured(Map<String, String> environment) throws IOException {
+    private @Nullable BackupConfig configured(Map<String, String> environment) throws IOException {
         LatticeConfig node = node(environment);
         return node == null ? null : node.backup();
+    }
+
+    /// Returns the retention in the configuration file, or zero unless a file with a backup is named.
+    Duration configuredRetention(Map<String, String> environment) throws IOException {
+        BackupConfig configured = configured(environment);
+        return configured == null || configured.to() == null
+                ? Duration.ZERO
+                : configured.retention();
     }
 
     /// Returns the whole configuration, or null if no file is named.

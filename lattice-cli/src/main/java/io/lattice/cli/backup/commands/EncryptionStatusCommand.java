@@ -7,7 +7,6 @@ import io.lattice.cli.terminal.Table;
 import io.lattice.proto.console.EncryptionKeys;
 import io.lattice.server.backup.keyring.Keyring;
 import io.lattice.server.backup.keyring.KeyringSource;
-import io.lattice.server.config.BackupConfig;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,9 +48,11 @@ final class EncryptionStatusCommand implements Callable<Integer> {
         KeyringSource keyringSource = source.keyring(environment);
         Keyring keyring = keyringSource == null ? null : keyringSource.read();
         KeyUses uses;
+        Duration retention;
         try (Archive stored = source.openStored(environment);
                 ProgressBar progress = new ProgressBar(spec.commandLine().getErr())) {
             uses = KeyUses.scan(stored, progress);
+            retention = stored.owners().retention(source.configuredRetention(environment));
         }
 
         List<String> problems = new ArrayList<>(uses.unreadable());
@@ -62,16 +63,14 @@ final class EncryptionStatusCommand implements Callable<Integer> {
                                 .formatted(id));
             }
         }
-        EncryptionKeys keys = describe(keyring, uses).addAllProblems(problems).build();
+        EncryptionKeys keys = describe(keyring, uses, retention).addAllProblems(problems).build();
         OutputFormat.of(spec).print(keys, () -> table(keys).print(spec.commandLine().getOut()));
         problems.forEach(problem -> spec.commandLine().getErr().println("lattice: " + problem));
         return problems.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    private EncryptionKeys.Builder describe(@Nullable Keyring keyring, KeyUses uses)
-            throws IOException {
-        BackupConfig configured = source.configured(environment);
-        Duration retention = configured == null ? null : configured.retention();
+    private static EncryptionKeys.Builder describe(
+            @Nullable Keyring keyring, KeyUses uses, Duration retention) {
         Set<String> ids = new LinkedHashSet<>(keyring == null ? List.of() : keyring.ids());
         ids.addAll(uses.keyIds());
         EncryptionKeys.Builder keys = EncryptionKeys.newBuilder();

@@ -23,7 +23,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 
 /// Finds out from their headers which key each object of a backup needs. One thread uses an
 /// instance.
@@ -51,8 +50,8 @@ final class KeyUses {
 
         /// Says until when the objects stay, by the rule of [Timeline#expired].
         ///
-        /// @param retention null if it is not known
-        String until(@Nullable Duration retention) {
+        /// @param retention zero if it is not known
+        String until(Duration retention) {
             if (!isCurrent) {
                 return "lattice backup prune removes this timeline";
             }
@@ -65,7 +64,7 @@ final class KeyUses {
             }
             long second = later.getFirst().second();
             String time =
-                    retention == null
+                    retention.isZero()
                             ? Moments.format(second) + " plus the retention"
                             : Moments.format(second + retention.toSeconds());
             return later.size() > 1 ? time : time + ", and one more base is written";

@@ -9,13 +9,16 @@ import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
+import io.lattice.statemachine.mvcc.TimeMarks;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether the end of a timeline is also the tenant's state at a later time. It reads the
@@ -54,18 +57,33 @@ final class CoveredTimes {
         ObjectName last = timeline.objects().last();
         Owners.Settings settings = owners.settingsOf(lives.isEmpty() ? "" : lives.getLast());
         long pause = (settings == null ? REPORT_PAUSE_MAX : settings.poll()).toSeconds() + 1;
-        List<TimelineCoverage> known = reports.get(timeline.id().id());
-        if (known == null) {
+        List<TimelineCoverage> known = reports.getOrDefault(timeline.id().id(), List.of());
+        long certain = certain(timeline, known);
+        if (known.isEmpty()) {
             // An older version writes no reports, but its other tenants show that its backup ran.
-            return new Reach(last.second(), Math.max(last.second(), lastWritten(lives)) + pause);
+            return new Reach(certain, Math.max(last.second(), lastWritten(lives)) + pause);
         }
         TimelineCoverage newest =
                 known.stream()
                         .filter(report -> report.sequence() == last.sequence())
                         .max(Comparator.comparingLong(TimelineCoverage::second))
                         .orElse(null);
-        long certain = Math.max(last.second(), newest == null ? 0 : newest.second());
-        return new Reach(certain, newest == null || newest.idle() ? certain + pause : certain);
+        long end = Math.max(last.second(), newest == null ? 0 : newest.second());
+        return new Reach(certain, newest == null || newest.idle() ? end + pause : end);
+    }
+
+    /// A time in the future comes from a wrong clock, and proves nothing.
+    private static long certain(Timeline timeline, List<TimelineCoverage> reports) {
+        long now = Instant.now().getEpochSecond();
+        long sequence = timeline.objects().last().sequence();
+        return LongStream.concat(
+                        timeline.objects().stream().mapToLong(ObjectName::coveredSecond),
+                        reports.stream()
+                                .filter(report -> report.sequence() <= sequence)
+                                .mapToLong(TimelineCoverage::second))
+                .filter(second -> !TimeMarks.isFuture(second, now))
+                .max()
+                .orElse(0);
     }
 
     private long lastWritten(List<String> lives) throws IOException {

@@ -183,6 +183,7 @@ record Points(ObjectStore store, Timeline timeline) {
     }
 
     private static String describe(ObjectName end) {
-        return "--revision %d, saved at %s".formatted(end.revision(), Moments.format(end.second()));
+        return "--revision %d, saved at %s"
+                .formatted(end.revision(), Moments.format(end.savedSecond()));
     }
 }

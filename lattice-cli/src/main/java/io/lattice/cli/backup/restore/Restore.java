@@ -99,7 +99,15 @@ public final class Restore {
 
     /// Returns the time at which the restored revision was written to the backup.
     public long savedSecond() {
-        return timeline.at(point.sequence()).stream().mapToLong(ObjectName::second).min().orElse(0);
+        return timeline.at(point.sequence()).stream()
+                .mapToLong(ObjectName::savedSecond)
+                .min()
+                .orElse(0);
+    }
+
+    /// Returns whether the timeline has no later revision, so that changes which were never saved may follow.
+    public boolean isAtEnd() {
+        return timeline.objects().stream().noneMatch(name -> name.revision() > revision());
     }
 
     /// Returns the Raft group that held the tenant.

@@ -41,7 +41,7 @@ final class SavedHistory {
         this.timeline = timeline;
         ObjectName last = timeline.objects().last();
         data.setRevision(last.revision())
-                .setWrittenSecond(last.second())
+                .setWrittenSecond(last.savedSecond())
                 .setUsersSequence(last.sequence())
                 .setBackup(
                         BackupMark.newBuilder()

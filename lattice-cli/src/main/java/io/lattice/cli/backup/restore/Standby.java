@@ -274,7 +274,7 @@ public final class Standby {
         }
         out.printf(
                 "lattice: tenant %s is at revision %d, saved at %s%n",
-                importer.tenant(), importer.revision(), Moments.format(newest.second()));
+                importer.tenant(), importer.revision(), Moments.format(newest.savedSecond()));
         return true;
     }
 

@@ -131,11 +131,7 @@ public final class TenantArchive {
 
     /// Returns the erasure that has ended a timeline, or null.
     public @Nullable ErasureMark erasureOf(Timeline timeline) {
-        return folder.erasures().stream()
-                .filter(mark -> counts(mark.timeline()) || mark.timeline().equals(timeline.id()))
-                .filter(mark -> folder.ends(mark, timeline))
-                .findFirst()
-                .orElse(null);
+        return folder.erasureOf(timeline, this::counts);
     }
 
     /// Returns the erasure that had ended the tenant by a target, or null if the tenant existed then.
@@ -215,8 +211,7 @@ public final class TenantArchive {
                     "tenant %s is restored from %s. The backup does not show whether the cluster that wrote the earlier %s had stopped or was only idle. If that is the cluster whose data you want, pass its timeline with --timeline."
                             .formatted(tenant, describe(timeline), describe(line.get(index - 1))));
         }
-        if (target instanceof RestoreTarget.Time(var second)
-                && second > timeline.objects().last().second()) {
+        if (target instanceof RestoreTarget.Time(var second) && restore.isAtEnd()) {
             requireCovered(timeline, second, progress);
         }
         return restore;
@@ -437,7 +432,7 @@ public final class TenantArchive {
                         timeline.id().id(),
                         String.join(", ", lives(timeline)),
                         last.revision(),
-                        Moments.format(last.second()));
+                        Moments.format(last.savedSecond()));
     }
 
     /// Returns whether the owner, or a life that contends with it, is known to write a timeline.

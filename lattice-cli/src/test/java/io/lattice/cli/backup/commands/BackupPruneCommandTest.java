@@ -88,6 +88,19 @@ class BackupPruneCommandTest {
     }
 
     @Test
+    void aShorterRetentionIsRecordedOnlyIfItIsForAllTenants() throws IOException {
+        base(CURRENT, 200);
+        note("_owner/owner-1-%s-%s-began".formatted(LIFE, NONE));
+        note("_owner/settings-1-%s-7776000000-5000-%s".formatted(LIFE, NONE));
+
+        prune(0, "--retention=1d", "--dry-run");
+        prune(0, "--retention=1d", "--tenant=acme");
+        assertThat(prune(0, "--retention=30d")).contains("from 90d to 30d");
+
+        assertThat(prune(0)).contains("retention is 30d");
+    }
+
+    @Test
     void anIdleTimelineStaysAlthoughTheClusterThatItReplacedWentOnWriting() throws IOException {
         Path replaced = base(REPLACED, 300);
         Path current = base(CURRENT, 200);

@@ -15,6 +15,8 @@ import io.lattice.server.backup.objects.S3Options;
 import io.lattice.server.backup.objects.Upload;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -154,11 +156,33 @@ class TenantArchiveTest {
     void withoutReportsOnlyAnotherTenantShowsThatTheBackupRan() throws IOException {
         withoutNotes(1, 100);
         assertThatThrownBy(() -> revisionAt(500))
-                .hasMessageContainingAll("up to 1970-01-01T00:01:40Z", "--allow-older");
+                .hasMessageContainingAll("up to 1970-01-01T00:01:39Z", "--allow-older");
 
         change(new TimelineId("other", "0001000000000001"), 600);
 
         assertThat(revisionAt(500)).isEqualTo(2);
+    }
+
+    private long coveredSecond(TimelineId timeline) throws IOException {
+        TenantArchive saved = archive().tenant("acme");
+        return saved.coveredSecond(saved.named(timeline.id()));
+    }
+
+    @Test
+    void neitherARoundedTimeNorAStoppingNodeNorAWrongClockExtendsWhatIsCovered()
+            throws IOException {
+        TimelineId timeline = succeed(FIRST, 100);
+        change(timeline, 300);
+        assertThat(coveredSecond(timeline)).isEqualTo(299);
+
+        put(timeline, new ObjectName.Segment(3, 4, 4, 400, ObjectName.Segment.UNRECORDED_MIN));
+        assertThat(coveredSecond(timeline)).isEqualTo(299);
+
+        long future = Instant.now().plus(Duration.ofDays(30)).getEpochSecond();
+        put(timeline, new ObjectName.Segment(4, 5, 5, future, 0));
+        new TimelineCoverage.Report(1, 1, future)
+                .write(store, List.of(new TimelineCoverage(timeline.id(), 4, future, true)));
+        assertThat(coveredSecond(timeline)).isEqualTo(299);
     }
 
     @Test

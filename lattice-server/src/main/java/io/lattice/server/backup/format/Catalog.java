@@ -33,7 +33,8 @@ public final class Catalog {
         return true;
     }
 
-    private static List<String> tenantFolders(ObjectStore store) throws IOException {
+    /// Returns the names of all folders that may be a tenant's, sorted.
+    public static List<String> tenantFolders(ObjectStore store) throws IOException {
         List<String> folders = folders(store, "");
         folders.remove(Owners.FOLDER);
         folders.remove(SavedDocument.FOLDER);

@@ -9,7 +9,7 @@ public sealed interface ObjectName {
     /// Orders objects as they were written. A base follows the segment with its sequence.
     Comparator<ObjectName> ORDER =
             Comparator.comparingLong(ObjectName::sequence)
-                    .thenComparing(name -> name instanceof Base)
+                    .thenComparing(ObjectName::isBase)
                     .thenComparingLong(ObjectName::second)
                     .thenComparingLong(ObjectName::revision)
                     .thenComparingInt(ObjectName::random);
@@ -24,8 +24,23 @@ public sealed interface ObjectName {
     /// Returns a second before which all changes in the object were made.
     long second();
 
+    /// Returns the second in which the object's state was taken. Later changes of that second may be missing.
+    default long savedSecond() {
+        return second() - 1;
+    }
+
+    /// Returns a second before which no acknowledged change is missing up to this object, or 0 if the name does not
+    /// show that. A node that stops without a leader may be behind the others.
+    default long coveredSecond() {
+        return this instanceof Segment && random() >= Segment.UNRECORDED_MIN ? 0 : savedSecond();
+    }
+
     /// Returns the number that keeps the names of two attempts apart.
     int random();
+
+    private boolean isBase() {
+        return this instanceof Base;
+    }
 
     /// A snapshot of the whole tenant.
     record Base(long sequence, long revision, long second, int random) implements ObjectName {

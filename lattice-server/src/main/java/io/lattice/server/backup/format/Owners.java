@@ -1,5 +1,6 @@
 package io.lattice.server.backup.format;
 
+import com.google.common.collect.Comparators;
 import io.lattice.server.backup.objects.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -11,11 +12,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The listed notes that say which lives have owned a location, and which have asked for it. Immutable.
@@ -49,7 +52,7 @@ public final class Owners {
     /// One period of ownership.
     ///
     /// @param parent the life whose timelines precede this life's, or empty
-    private record Term(long number, String life, String parent, Way way) {}
+    private record Term(long number, String life, String parent, Way way, String note) {}
 
     /// A life's question whether the owner is still there.
     ///
@@ -61,7 +64,11 @@ public final class Owners {
     ///
     /// @param poll how often it looks for claims
     /// @param keyId the key that encrypts the location, or empty
-    public record Settings(String life, Duration retention, Duration poll, String keyId) {}
+    public record Settings(String life, Duration retention, Duration poll, String keyId) {
+        public Settings withRetention(Duration other) {
+            return new Settings(life, other, poll, keyId);
+        }
+    }
 
     private final List<String> names;
     private final List<Term> terms;
@@ -94,7 +101,8 @@ public final class Owners {
                 Long.parseLong(parts.group(1)),
                 parts.group(2),
                 Notes.id(parts.group(3)),
-                Way.valueOf(parts.group(4).toUpperCase(Locale.ROOT)));
+                Way.valueOf(parts.group(4).toUpperCase(Locale.ROOT)),
+                parts.group());
     }
 
     private static Claim claim(Matcher parts) {
@@ -129,6 +137,11 @@ public final class Owners {
     /// Returns the life that owns the location, or an empty string if none does.
     public String owner() {
         return terms.isEmpty() ? "" : terms.getLast().life;
+    }
+
+    /// Returns the path of the note that names the owner. There must be an owner.
+    public String ownerNote() {
+        return FOLDER + "/" + terms.getLast().note;
     }
 
     private long termNumber() {
@@ -202,6 +215,17 @@ public final class Owners {
                 .filter(found -> found.life.equals(life))
                 .findFirst()
                 .orElse(settings.isEmpty() ? null : settings.lastEntry().getValue());
+    }
+
+    /// Returns the longest retention of the owner, of its contenders and of a configuration. It is zero if there is none.
+    ///
+    /// @param configured zero if there is no configuration
+    public Duration retention(Duration configured) {
+        return Stream.concat(Stream.of(owner()), contenders().stream())
+                .map(this::settingsOf)
+                .filter(Objects::nonNull)
+                .map(Settings::retention)
+                .reduce(configured, Comparators::max);
     }
 
     /// Begins the next term, and returns the random part of its note.

@@ -3,6 +3,7 @@ package io.lattice.server.backup.format;
 import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -10,9 +11,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// One listing of a tenant's folder: the ids of its timelines, the notes about them, and the erasure
 /// marks. Immutable.
@@ -129,6 +132,18 @@ public final class TenantFolder {
                 : lives(timeline.id()).isEmpty() && erasure.ends(timeline);
     }
 
+    /// Returns the erasure that has ended a timeline, or null.
+    ///
+    /// @param counts whether the mark of a timeline also applies to the earlier ones
+    public @Nullable ErasureMark erasureOf(Timeline timeline, Predicate<TimelineId> counts) {
+        return erasures().stream()
+                .filter(mark ->
+                        counts.test(mark.timeline()) || mark.timeline().equals(timeline.id()))
+                .filter(mark -> ends(mark, timeline))
+                .findFirst()
+                .orElse(null);
+    }
+
     /// Chooses the id of the next timeline, and records its life and where the others stand.
     ///
     /// @param life empty if it is not known
@@ -180,6 +195,30 @@ public final class TenantFolder {
     /// Returns whether the tenant of a timeline is known to have had no key when a second began.
     public boolean wasEmptyAt(TimelineId timeline, long second) {
         return notes(EMPTY, timeline).anyMatch(parts -> second <= Long.parseLong(parts.group(2)));
+    }
+
+    /// Removes what is left of the tenants that were erased before a second, once their objects are deleted. A mark
+    /// goes last, so that an interrupted prune can be run again.
+    ///
+    /// @param kept the timelines that still have objects
+    public void forgetErasures(ObjectStore store, List<Timeline> kept, long oldestSecond)
+            throws IOException {
+        for (ErasureMark erasure : erasures()) {
+            if (erasure.second() >= oldestSecond
+                    || kept.stream().anyMatch(timeline -> ends(erasure, timeline))) {
+                continue;
+            }
+            for (TimelineId id : timelines) {
+                if (id.ordinal() <= erasure.timeline().ordinal()) {
+                    store.discardUploads(id.toString(), Instant.ofEpochSecond(oldestSecond));
+                    store.removeEmptyFolder(id.toString());
+                }
+            }
+            store.delete(erasure.path());
+            if (!timelines.contains(erasure.timeline())) {
+                forget(store, erasure.timeline());
+            }
+        }
     }
 
     /// Deletes the notes about a timeline whose objects are gone.

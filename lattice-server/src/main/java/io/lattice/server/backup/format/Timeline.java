@@ -175,14 +175,24 @@ public final class Timeline {
     /// A run of revisions that can all be restored.
     public record Span(ObjectName first, ObjectName last) {
 
+        /// Returns the time at which the run begins. It is never after [#lastSecond].
+        public long firstSecond() {
+            return Math.min(first.second(), lastSecond());
+        }
+
+        /// Returns the time at which the run ends.
+        public long lastSecond() {
+            return last.savedSecond();
+        }
+
         @Override
         public String toString() {
             return "revisions %d to %d (%s to %s)"
                     .formatted(
                             first.revision(),
                             last.revision(),
-                            Moments.format(first.second()),
-                            Moments.format(last.second()));
+                            Moments.format(firstSecond()),
+                            Moments.format(lastSecond()));
         }
     }
 

@@ -46,7 +46,7 @@ public record TimelineCoverage(String timeline, long sequence, long second, bool
     /// @param number counts that process's reports, of which each replaces the earlier ones
     public record Report(long writer, long number, long second) {
 
-        private String path() {
+        public String path() {
             return "%s/%016x-%s-%s".formatted(FOLDER, writer, number, second);
         }
 

@@ -129,6 +129,11 @@ public final class EncryptedStore implements ObjectStore {
     }
 
     @Override
+    public @Nullable Instant clock() throws IOException {
+        return plain.clock();
+    }
+
+    @Override
     public boolean hasVanished(String folder) throws IOException {
         return plain.hasVanished(folder);
     }

@@ -96,6 +96,21 @@ final class FolderStore implements ObjectStore {
         return isAbsent(root.resolve(folder));
     }
 
+    /// A file server dates a new file by its own clock. The file is empty, so that a full disk still has room for it.
+    @Override
+    public Instant clock() throws IOException {
+        try {
+            Path probe = Files.createTempFile(root, "probe-", UNFINISHED);
+            try {
+                return Files.getLastModifiedTime(probe).toInstant();
+            } finally {
+                Files.delete(probe);
+            }
+        } catch (IOException e) {
+            throw failure("write to", root, e);
+        }
+    }
+
     private interface Visitor {
         void visit(Path file, BasicFileAttributes attributes) throws IOException;
     }
@@ -126,13 +141,18 @@ final class FolderStore implements ObjectStore {
     /// Returns whether a folder has not been created yet. A file or a dangling link in its way means
     /// that the location is broken, which must not pass for an empty one.
     private static boolean isAbsent(Path directory) {
-        Path existing = directory.toAbsolutePath();
-        while (existing != null && Files.notExists(existing, LinkOption.NOFOLLOW_LINKS)) {
+        Path existing = nearestExisting(directory);
+        return !existing.equals(directory.toAbsolutePath()) && Files.isDirectory(existing);
+    }
+
+    /// Returns the longest beginning of a path that is not known to be missing.
+    static Path nearestExisting(Path path) {
+        Path existing = path.toAbsolutePath();
+        while (existing.getParent() != null
+                && Files.notExists(existing, LinkOption.NOFOLLOW_LINKS)) {
             existing = existing.getParent();
         }
-        return existing != null
-                && !existing.equals(directory.toAbsolutePath())
-                && Files.isDirectory(existing);
+        return existing;
     }
 
     /// Returns the attributes of a file, or null if it was deleted after it was listed.

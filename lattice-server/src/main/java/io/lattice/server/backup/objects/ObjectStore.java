@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// A place for objects that are written once and never changed. A path is relative to the root of
 /// the store, and its parts are separated by `/`. Nothing relies on locks or conditional writes.
@@ -70,6 +71,12 @@ public interface ObjectStore extends Closeable {
 
     /// Removes what interrupted uploads into a folder have left, if they began before a given time.
     void discardUploads(String folder, Instant before) throws IOException;
+
+    /// Returns the time on the clock of the machine that stores the objects, or null if it does not tell. This needs
+    /// the right to write.
+    default @Nullable Instant clock() throws IOException {
+        return null;
+    }
 
     /// Returns the id of the key that encrypts the next object, or an empty string if there is none.
     default String keyId() throws IOException {

@@ -4,14 +4,18 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -31,6 +35,9 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 /// Keeps objects below a prefix in an S3 bucket. It uses only those parts of the protocol that
 /// other vendors' servers share with Amazon's.
 final class S3Store implements ObjectStore {
+
+    /// A folder without objects, which is listed only for the date of the response.
+    private static final String NO_FOLDER = "_clock";
 
     /// How many parts all uploads together may send while they fill their next ones.
     private static final int BACKGROUND_PARTS_MAX = 3;
@@ -216,6 +223,24 @@ final class S3Store implements ObjectStore {
                 && first.parts().stream()
                         .map(Part::lastModified)
                         .anyMatch(written -> written != null && written.isBefore(time));
+    }
+
+    @Override
+    public @Nullable Instant clock() throws IOException {
+        String prefix = prefixOf(NO_FOLDER);
+        ListObjectsV2Request request =
+                ListObjectsV2Request.builder().bucket(bucket.name()).prefix(prefix).build();
+        Optional<String> date =
+                calls("list", prefix)
+                        .run(s3 -> s3.listObjectsV2(request))
+                        .sdkHttpResponse()
+                        .firstMatchingHeader("Date");
+        try {
+            return date.map(text -> DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from))
+                    .orElse(null);
+        } catch (DateTimeParseException notADate) {
+            return null;
+        }
     }
 
     @Override

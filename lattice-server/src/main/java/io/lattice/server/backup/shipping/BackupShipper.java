@@ -54,7 +54,7 @@ public final class BackupShipper implements AutoCloseable {
     /// Creates the shipper. The object store is opened when it is first needed.
     ///
     /// @param config settings that name a location
-    public BackupShipper(BackupConfig config, ClusterLife life) {
+    public BackupShipper(BackupConfig config, ClusterLife life, BackupCluster cluster) {
         Location location = Objects.requireNonNull(config.to(), "backup.to");
         Schedule schedule = new Schedule(config.interval(), config.retention());
         Destination destination =
@@ -70,6 +70,7 @@ public final class BackupShipper implements AutoCloseable {
                         schedule,
                         life::id,
                         () -> tenants.get(),
+                        cluster,
                         NodeClock.SYSTEM);
     }
 
@@ -91,6 +92,8 @@ public final class BackupShipper implements AutoCloseable {
         Workers.Work saveDocuments =
                 () -> documents.offer(manifests.get(), names.apply(ledGroups()));
         CoverageReporter coverage = new CoverageReporter(shipping);
+        ErasedTenants erased = new ErasedTenants(shipping);
+        Workers.Work checkVoters = () -> shipping.voters().runSince(shipping.clock().nanoTime());
         threads =
                 List.of(
                         Thread.ofPlatform().name("lattice-backup").daemon().unstarted(this::ship),
@@ -102,7 +105,13 @@ public final class BackupShipper implements AutoCloseable {
                                 .unstarted(() -> repeatAsLeader(saveDocuments)),
                         Thread.ofVirtual()
                                 .name("lattice-backup-coverage")
-                                .unstarted(() -> repeatAsLeader(() -> coverage.report(led()))));
+                                .unstarted(() -> repeatAsLeader(() -> coverage.report(led()))),
+                        Thread.ofVirtual()
+                                .name("lattice-backup-voters")
+                                .unstarted(() -> repeatAsLeader(checkVoters)),
+                        Thread.ofVirtual()
+                                .name("lattice-backup-erased")
+                                .unstarted(() -> repeatAsLeader(() -> erased.pruneIfDue(led()))));
         threads.forEach(Thread::start);
     }
 

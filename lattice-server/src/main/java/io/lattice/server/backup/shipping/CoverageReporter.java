@@ -6,11 +6,14 @@ import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.mvcc.TimeMarks;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,23 +38,29 @@ final class CoverageReporter {
         this.shipping = shipping;
     }
 
-    void report(List<HostedTenant> led) {
+    void report(List<HostedTenant> led) throws InterruptedException {
         Ownership ownership = shipping.ownership();
         Owners.Settings settings = ownership.owners().settingsOf(ownership.life());
         if (settings == null || ownership.isInDoubt()) {
             return;
         }
-        long now = shipping.clock().epochSecond();
-        long oldest = now - shipping.schedule().retention().toSeconds();
+        long oldest = shipping.expiry().lastOldestSecond();
         timelines.values().removeIf(known -> known.second() < oldest);
         try {
-            led.forEach(tenant -> note(tenant.backup(), now));
+            for (List<HostedTenant> ofGroup :
+                    led.stream()
+                            .collect(Collectors.groupingBy(tenant -> tenant.tenant().group()))
+                            .values()) {
+                note(ofGroup);
+            }
             Continuity.requireKey(shipping.store(), settings.keyId());
             if (reports++ % REPORTS_PER_PRUNE == 0) {
                 TimelineCoverage.prune(shipping.store(), oldest);
             }
-            new TimelineCoverage.Report(writer, reports, now)
-                    .write(shipping.store(), timelines.values());
+            TimelineCoverage.Report report =
+                    new TimelineCoverage.Report(writer, reports, shipping.clock().epochSecond());
+            report.write(shipping.store(), timelines.values());
+            shipping.voters().noteWritten(report.path());
             failing = false;
         } catch (IOException | StoreUnavailableException e) {
             if (!failing) {
@@ -63,11 +72,25 @@ final class CoverageReporter {
         }
     }
 
+    private void note(List<HostedTenant> ofGroup) throws InterruptedException {
+        try {
+            long now = Marks.currentSecond(ofGroup.getFirst().group(), shipping.clock());
+            ofGroup.forEach(tenant -> note(tenant.backup(), now));
+        } catch (CancellationException e) {
+            LOG.debug("another leader may have acknowledged changes", e);
+        }
+    }
+
     private void note(TenantBackup tenant, long now) {
         BackupMark mark = tenant.getMark();
         boolean idle = tenant.getRevision() == mark.getRevision();
-        // A failed segment may hold a change of the users, which has no revision.
-        if (tenant.getRestorable() && (!idle || mark.getSegmentFailure().isEmpty())) {
+        // A failed segment may hold a change of the users, which has no revision. After a clock has
+        // jumped ahead, the time of the oldest unsaved change is not known.
+        boolean known =
+                idle
+                        ? mark.getSegmentFailure().isEmpty()
+                        : !TimeMarks.isFuture(tenant.getChangedSecond(), now);
+        if (tenant.getRestorable() && known) {
             timelines.put(
                     mark.getTimeline(),
                     new TimelineCoverage(

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -17,6 +18,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// Makes calls to the object store on companion threads. A network file system
 /// or a bucket can block a call for any time. The calling thread must nevertheless be able to
@@ -153,8 +155,18 @@ final class GuardedCalls implements AutoCloseable {
         }
 
         @Override
+        public void removeEmptyFolder(String folder) throws IOException {
+            run(store -> store.removeEmptyFolder(folder));
+        }
+
+        @Override
         public void discardUploads(String folder, Instant before) throws IOException {
             run(store -> store.discardUploads(folder, before));
+        }
+
+        @Override
+        public @Nullable Instant clock() throws IOException {
+            return call(store -> Optional.ofNullable(store.clock())).orElse(null);
         }
 
         @Override

@@ -1,20 +1,26 @@
 package io.lattice.server.backup.shipping;
 
 import com.google.common.base.Ascii;
+import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.BackupMarkOrBuilder;
+import io.lattice.raft.GroupReplica;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.TimelineId;
+import io.lattice.server.time.NodeClock;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Changes a tenant's backup mark and waits for the result.
+/// Reads and changes a tenant's backup mark, and waits for its group.
 final class Marks {
 
     private static final int FAILURE_CHARS_MAX = 700;
+    private static final Duration CATCH_UP_TIME_MAX = Duration.ofSeconds(5);
 
     private Marks() {}
 
@@ -33,6 +39,22 @@ final class Marks {
             cancelled.initCause(e);
             throw cancelled;
         }
+    }
+
+    /// Returns a second before which all acknowledged changes of a group are in this node's state. A follower may respond
+    /// before its leader has applied an entry, and a leader may have been replaced.
+    ///
+    /// @throws CancellationException if a majority does not confirm that in time
+    static long currentSecond(GroupReplica group, NodeClock clock) throws InterruptedException {
+        long second = clock.epochSecond();
+        try {
+            Blocking.catchUp(group, Blocking.deadline(CATCH_UP_TIME_MAX));
+        } catch (StatusRuntimeException e) {
+            CancellationException cancelled = new CancellationException("this node may be behind");
+            cancelled.initCause(e);
+            throw cancelled;
+        }
+        return second;
     }
 
     /// Returns whether two marks end with the same segment.

@@ -442,11 +442,15 @@ final class Ownership {
         return keyId;
     }
 
-    /// Records this node's retention only once, because the leaders of two groups may disagree.
+    /// Records this node's poll pause only once, because the leaders of two groups may disagree. Only a command shortens
+    /// the retention, even that of an earlier owner.
     private void recordSettings(BackupMark mark) throws IOException {
         Owners.Settings own =
                 new Owners.Settings(
-                        life, schedule.retention(), schedule.pollPause(), requireKey(mark));
+                        life,
+                        owners.retention(schedule.retention()),
+                        schedule.pollPause(),
+                        requireKey(mark));
         Owners.Settings known = owners.settingsOf(life);
         if (known == null
                 || !known.life().equals(life)
@@ -456,6 +460,27 @@ final class Ownership {
             list();
         }
         settingsRecorded = true;
+    }
+
+    /// Records a retention if it is longer than the recorded one, and this life owns the location.
+    void lengthenRetention(Duration wanted) throws IOException, InterruptedException {
+        if (owners.retention(Duration.ZERO).compareTo(wanted) >= 0) {
+            return;
+        }
+        lock.lockInterruptibly();
+        try {
+            list();
+            Owners.Settings known = owners.settingsOf(life);
+            if (isOwner()
+                    && known != null
+                    && known.life().equals(life)
+                    && known.retention().compareTo(wanted) < 0) {
+                owners.writeSettings(store, known.withRetention(wanted));
+                list();
+            }
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Withdraws the claims that this node's group has made before it learned of its present life.

@@ -1,6 +1,5 @@
 package io.lattice.server.backup.shipping;
 
-import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.backup.format.ObjectName;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
@@ -13,27 +12,28 @@ import org.slf4j.LoggerFactory;
 
 /// Deletes the expired objects of the timelines that this node writes. Its work grows with what has
 /// expired, and not with the retention.
-record Pruning(ObjectStore store, Duration retention, NodeClock clock) {
+record Pruning(ObjectStore store, Expiry expiry, NodeClock clock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Pruning.class);
 
     /// An unfinished upload of this age belongs to a former leader.
     private static final Duration UPLOAD_AGE_MAX = Duration.ofHours(1);
 
-    /// Prunes a tenant's timeline, and records in the mark whether that has worked.
-    void run(HostedTenant tenant, TimelineId timeline) throws IOException, InterruptedException {
+    /// Prunes a timeline, and returns why objects could not be deleted, or an empty string.
+    String run(TimelineId timeline) throws IOException, InterruptedException {
         Timeline bases = Timeline.listBases(store, timeline);
-        String failure = deleteExpired(bases);
-        if (!failure.equals(tenant.state().backup().getPruneFailure())) {
-            var _ = Marks.change(tenant, mark -> mark.setPruneFailure(failure));
-        }
+        String failure =
+                bases.firstKept(expiry.estimate()) == 0
+                        ? ""
+                        : deleteExpired(bases, expiry.oldestSecond());
         store.discardUploads(timeline.toString(), clock.instant().minus(UPLOAD_AGE_MAX));
+        return failure;
     }
 
     /// Deletes from one base to the next, oldest first. Returns the failure, or an empty string.
-    private String deleteExpired(Timeline bases) {
+    private String deleteExpired(Timeline bases, long oldestSecond) {
         TimelineId id = bases.id();
-        long kept = bases.firstKept(clock.instant().minus(retention).getEpochSecond());
+        long kept = bases.firstKept(oldestSecond);
         try {
             for (ObjectName.Base base : bases.bases()) {
                 if (base.sequence() <= kept) {

@@ -6,7 +6,7 @@ import java.time.Duration;
 /// Decides when the parts of a tenant's backup are due.
 ///
 /// @param interval the shortest time between two segments
-/// @param retention how far back every revision stays restorable
+/// @param retention the setting of this node. [Expiry] decides what is deleted
 record Schedule(Duration interval, Duration retention) {
 
     static final Duration BASE_AGE_MAX = Duration.ofDays(1);

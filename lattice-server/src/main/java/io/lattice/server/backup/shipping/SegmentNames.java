@@ -18,25 +18,27 @@ final class SegmentNames {
     private SegmentNames() {}
 
     /// Returns a second before which all changes so far were made.
-    static long nextSecond(Keyspace state, NodeClock clock) {
-        return Math.max(clock.epochSecond(), state.markedSecond()) + 1;
+    static long nextSecond(Keyspace state, long nowSecond) {
+        return Math.max(nowSecond, state.markedSecond()) + 1;
     }
 
     /// Adds an attempt to a mark.
+    ///
+    /// @param currentSecond the state has all changes before this second
     static BackupMark.Builder withAttempt(
-            BackupMark.Builder mark, Keyspace state, NodeClock clock) {
+            BackupMark.Builder mark, Keyspace state, long currentSecond) {
         BackupMark.Attempts.Builder attempts = mark.getAttemptsBuilder();
         if (attempts.getCount() == 0) {
             attempts.setFirst(ThreadLocalRandom.current().nextInt(FIRST_RANDOM_MAX));
         }
         attempts.setCount(attempts.getCount() + 1)
-                .setSecond(secondAfter(attempts.getSecond(), state, clock));
+                .setSecond(secondAfter(attempts.getSecond(), state, currentSecond));
         return mark;
     }
 
     /// An attempt whose clock had jumped far ahead must not date the following ones.
-    private static long secondAfter(long attempted, Keyspace state, NodeClock clock) {
-        long next = nextSecond(state, clock);
+    private static long secondAfter(long attempted, Keyspace state, long nowSecond) {
+        long next = nextSecond(state, nowSecond);
         return TimeMarks.isFuture(attempted, next) ? next : Math.max(attempted, next);
     }
 
@@ -49,7 +51,7 @@ final class SegmentNames {
     static ObjectName.Segment unrecorded(Keyspace state, NodeClock clock) {
         return name(
                 state,
-                secondAfter(state.backup().getAttempts().getSecond(), state, clock),
+                secondAfter(state.backup().getAttempts().getSecond(), state, clock.epochSecond()),
                 ThreadLocalRandom.current()
                         .nextInt(ObjectName.Segment.UNRECORDED_MIN, Integer.MAX_VALUE));
     }

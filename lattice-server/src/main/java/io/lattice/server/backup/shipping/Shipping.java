@@ -15,6 +15,9 @@ record Shipping(
         Schedule schedule,
         Continuity continuity,
         Ownership ownership,
+        BackupCluster cluster,
+        VoterCheck voters,
+        Expiry expiry,
         GuardedCalls calls,
         BaseWriter bases,
         Workers upkeep,
@@ -32,12 +35,18 @@ record Shipping(
             Schedule schedule,
             Supplier<String> lives,
             Supplier<List<HostedTenant>> tenants,
+            BackupCluster cluster,
             NodeClock clock) {
         GuardedCalls calls = new GuardedCalls(destination, "lattice-backup-io", LARGE_SEGMENTS_MAX);
+        ObjectStore store = calls.store(() -> {});
+        Ownership ownership = new Ownership(lives, tenants, schedule, store, clock);
         return new Shipping(
                 schedule,
                 new Continuity(location.toString()),
-                new Ownership(lives, tenants, schedule, calls.store(() -> {}), clock),
+                ownership,
+                cluster,
+                new VoterCheck(ownership, cluster, clock),
+                new Expiry(schedule, ownership, cluster, store, clock),
                 calls,
                 new BaseWriter(destination, clock),
                 new Workers("lattice-backup-upkeep", UPKEEPS_MAX),

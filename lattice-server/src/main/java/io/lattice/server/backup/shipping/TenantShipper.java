@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +64,9 @@ final class TenantShipper {
     /// Whether the stored objects were compared with the mark since the last failure. A failed upkeep
     /// resets it from its own thread, so that the next poll reports the cause.
     private volatile boolean checked;
+
+    /// Why the last pruning failed. It is empty if it has worked, and null before the first. The upkeep's thread sets it.
+    private volatile @Nullable String pruneFailure;
 
     /// What the owners' notes said when this shipper last looked for other writers.
     private Rivalry watched = new Rivalry(false, List.of());
@@ -123,9 +127,34 @@ final class TenantShipper {
                 || watchDue
                 || !watched.equals(rivalry())
                 || !mark.getHeld()
+                || !upkeepFailure(mark).equals(mark.getPruneFailure())
                 || shipping.ownership().isInDoubt()
                 || isSegmentDue(tenant)
                 || (isBaseDue(state) && bases.isFreeFor(tenant));
+    }
+
+    /// Returns the failure that the mark should have although segments are written. What an earlier leader has found
+    /// stays until this one knows better.
+    private String upkeepFailure(BackupMark mark) {
+        String unshared = shipping.voters().problem();
+        String unpruned = pruneFailure;
+        if (unshared != null && !unshared.isEmpty()) {
+            return unshared;
+        }
+        return unshared == null || unpruned == null ? mark.getPruneFailure() : unpruned;
+    }
+
+    /// A first backup must not look healthy before the voters were asked, and a request must see a repair.
+    private void recordUpkeepFailure(HostedTenant tenant, BackupMark mark)
+            throws InterruptedException {
+        String unshared = shipping.voters().problem();
+        if (unshared == null ? !mark.hasBase() : !unshared.isEmpty() && isRequested(mark)) {
+            shipping.voters().runSince(askedNanos);
+        }
+        String failure = upkeepFailure(mark);
+        if (!failure.equals(mark.getPruneFailure())) {
+            var _ = Marks.change(tenant, next -> next.setPruneFailure(failure));
+        }
     }
 
     private Rivalry rivalry() {
@@ -154,7 +183,8 @@ final class TenantShipper {
     }
 
     private boolean isBaseDue(Keyspace state) {
-        return schedule.isBaseDue(state.backup(), SegmentNames.nextSecond(state, clock));
+        return schedule.isBaseDue(
+                state.backup(), SegmentNames.nextSecond(state, clock.epochSecond()));
     }
 
     /// Does what is due, and records a failure in the mark.
@@ -208,6 +238,7 @@ final class TenantShipper {
         }
         shipping.ownership().require(mark, askedNanos);
         var _ = requireDescent(tenant, mark);
+        recordUpkeepFailure(tenant, mark);
         Rivalry rivalry = rivalry();
         if (isRequested(mark)) {
             var _ = upkeep.check(true);
@@ -328,7 +359,9 @@ final class TenantShipper {
                 && !tenant.state().backup().getTimeline().isEmpty()
                 && !shipping.ownership().isInDoubt()
                 && shipping.upkeep().reserve(name, Duration.ZERO)) {
-            upkeepNanos = now + schedule.upkeepNanos();
+            boolean unconfirmed =
+                    pruneFailure == null && !tenant.state().backup().getPruneFailure().isEmpty();
+            upkeepNanos = now + (unconfirmed ? schedule.retryNanos() : schedule.upkeepNanos());
             long asked = askedNanos;
             var _ = shipping.upkeep().start(name, () -> upkeep(tenant, asked));
         }
@@ -342,7 +375,8 @@ final class TenantShipper {
             upkeep.checkOtherTimelines(shipping.ownership());
             TimelineId timeline = upkeep.check(false);
             if (timeline != null) {
-                new Pruning(shipping.store(), schedule.retention(), clock).run(tenant, timeline);
+                pruneFailure =
+                        new Pruning(shipping.store(), shipping.expiry(), clock).run(timeline);
             }
         } catch (CancellationException | StoreUnavailableException e) {
             throw e;
@@ -365,11 +399,14 @@ final class TenantShipper {
             return;
         }
         segmentNanos = clock.nanoTime() + schedule.interval().toNanos();
-        try (TenantView view = TenantView.of(tenant)) {
-            BackupMark after = ship(view);
-            if (reserved) {
-                bases.startBase(view.share(), after, life);
-                reserved = false;
+        try {
+            long currentSecond = Marks.currentSecond(tenant.group(), clock);
+            try (TenantView view = TenantView.of(tenant)) {
+                BackupMark after = ship(view, currentSecond);
+                if (reserved) {
+                    bases.startBase(view.share(), after, life);
+                    reserved = false;
+                }
             }
         } finally {
             if (reserved) {
@@ -457,7 +494,10 @@ final class TenantShipper {
     }
 
     /// Writes a segment, and returns the mark that names it.
-    private BackupMark ship(TenantView view) throws IOException, InterruptedException {
+    ///
+    /// @param currentSecond the view has all changes before this second
+    private BackupMark ship(TenantView view, long currentSecond)
+            throws IOException, InterruptedException {
         HostedTenant tenant = view.tenant();
         Keyspace state = view.state();
         BackupMark from = state.backup();
@@ -468,7 +508,7 @@ final class TenantShipper {
                         tenant,
                         mark ->
                                 from.getHeld() && Marks.haveSameEnd(mark, from)
-                                        ? SegmentNames.withAttempt(mark, state, clock)
+                                        ? SegmentNames.withAttempt(mark, state, currentSecond)
                                         : null);
         ObjectName.Segment name = SegmentNames.recorded(state, announced.getAttempts());
         Segments.Written written =

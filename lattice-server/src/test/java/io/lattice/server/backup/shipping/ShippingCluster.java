@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ShippingCluster {
 
     final String life;
+    final FakeVoters voters;
     private final Site site;
     private final HostedTenant tenant;
     private @Nullable PolledBackup shipping;
@@ -39,6 +40,7 @@ final class ShippingCluster {
     private ShippingCluster(Site site, int keyspace, String life) {
         this.site = site;
         this.life = life;
+        this.voters = new FakeVoters(site.clock);
         this.tenant =
                 new HostedTenant(
                         new Tenant("acme", new Route(keyspace, 0), null, null, null, "g1", null),
@@ -86,7 +88,7 @@ final class ShippingCluster {
     /// Starts the cluster, or restarts it.
     void start() {
         kill();
-        shipping = new PolledBackup(site.location, life, () -> List.of(tenant), site.clock);
+        shipping = new PolledBackup(site.location, life, () -> List.of(tenant), voters, site.clock);
     }
 
     void kill() {
@@ -124,6 +126,10 @@ final class ShippingCluster {
         if (isRunning()) {
             shipping.poll();
         }
+    }
+
+    void prune() throws IOException, InterruptedException {
+        shipping.prune();
     }
 
     BackupMark mark() {
