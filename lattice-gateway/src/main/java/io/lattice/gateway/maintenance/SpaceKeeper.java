@@ -1,6 +1,7 @@
 package io.lattice.gateway.maintenance;
 
 import com.google.common.base.Throwables;
+import com.google.common.math.LongMath;
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.proto.etcdserverpb.AlarmMember;
@@ -20,11 +21,14 @@ import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -37,8 +41,10 @@ import org.slf4j.LoggerFactory;
 /// The size differs between replicas, so a replica must not use its own measurement to refuse a
 /// write while applying it. Instead, the leader raises the replicated NOSPACE alarm based on its
 /// measurement. A tenant can disarm its alarm, so each node also refuses writes before proposing
-/// them while the tenant is *full* by the node's own measurement ([SpaceGate]). A tenant can exceed
-/// its quota by the amount that it writes between two polls.
+/// them while the tenant is *full* by the node's own measurement ([SpaceGate]).
+///
+/// Each measurement gives the tenant an *allowance* on this node: what is left of its quota, and a margin.
+/// Writes beyond the allowance wait for the next measurement, so that a fast writer cannot outrun the polls.
 ///
 /// While a tenant is over its quota, a node reclaims the tenant's disk space after each compaction,
 /// because only administrators may defragment. etcd reuses the space that a compaction frees,
@@ -64,6 +70,12 @@ public final class SpaceKeeper implements AutoCloseable {
     /// table file each time.
     private static final long FLUSH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /// The margin of an allowance is the quota divided by this number, but at least [#MARGIN_BYTES_MIN].
+    /// Without it, the writes of a tenant near its quota would wait for every flush.
+    private static final int MARGIN_DIVISOR = 8;
+
+    private static final long MARGIN_BYTES_MIN = 256 << 10;
+
     /// The fraction of the quota to which usage must fall before the alarm is cleared
     /// automatically. Without this margin, writes would soon be refused again.
     private static final double RECOVERED = 0.9;
@@ -83,6 +95,10 @@ public final class SpaceKeeper implements AutoCloseable {
     private final LongSupplier memberId;
     private final Supplier<List<Tenant>> tenants;
     private final Map<Integer, Space> spaces = new ConcurrentHashMap<>();
+
+    /// The writes that wait for an allowance. The limit on calls in flight bounds their number.
+    private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+
     private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
     private long flushedNanos = System.nanoTime() - FLUSH_INTERVAL_NANOS;
 
@@ -125,6 +141,36 @@ public final class SpaceKeeper implements AutoCloseable {
             // A snapshot is being installed, or the node stops.
             LOG.debug("not measuring what tenants store", e);
         }
+        wakeWaiting();
+    }
+
+    /// A write that has to wait again is left for the next poll.
+    private void wakeWaiting() {
+        for (int left = waiting.size(); left > 0; left--) {
+            Runnable write = waiting.poll();
+            if (write != null) {
+                write.run();
+            }
+        }
+    }
+
+    /// Takes a write's size from its tenant's allowance, or returns false if that is used up. May be
+    /// called from any thread.
+    boolean admit(Tenant tenant, long bytes) {
+        if (tenant.quota().storedBytes() == 0) {
+            return true;
+        }
+        Space space = spaces.get(tenant.keyspace());
+        if (space == null) {
+            // The first poll is still to come.
+            space = spaces.computeIfAbsent(tenant.keyspace(), _ -> new Space(tenant));
+        }
+        return space.allowanceBytes.getAndAdd(-bytes) > 0;
+    }
+
+    /// Runs a task, which must not block, after the next poll. May be called from any thread.
+    void afterNextPoll(Runnable task) {
+        waiting.add(task);
     }
 
     private void poll(StateStore store, Space space) {
@@ -207,6 +253,9 @@ public final class SpaceKeeper implements AutoCloseable {
             space.measuredLeases = leases;
             space.over = isOver(store, space);
         }
+        if (!space.unsure) {
+            space.renewAllowance();
+        }
         return space.over;
     }
 
@@ -252,7 +301,8 @@ public final class SpaceKeeper implements AutoCloseable {
         int keyspace = space.tenant.keyspace();
         long quota = space.tenant.quota().storedBytes();
         space.unsure = false;
-        if (store.keyspaceBytes(keyspace, true) <= quota) {
+        space.storedBytes = store.keyspaceBytes(keyspace, true);
+        if (space.storedBytes <= quota) {
             return false;
         }
         if (store.keyspaceBytes(keyspace, false) > quota) {
@@ -268,7 +318,8 @@ public final class SpaceKeeper implements AutoCloseable {
         try (ReadView _ = store.view()) {
             store.flush();
         }
-        return store.keyspaceBytes(keyspace, false) > quota;
+        space.storedBytes = store.keyspaceBytes(keyspace, false);
+        return space.storedBytes > quota;
     }
 
     /// Reclaims a tenant's space as [SpaceReclaimer#reclaim] does. When the future completes,
@@ -383,13 +434,17 @@ public final class SpaceKeeper implements AutoCloseable {
     @Override
     public void close() {
         reclaims.shutdownNow();
+        spaces.values().forEach(space -> space.allowanceBytes.set(Long.MAX_VALUE));
+        wakeWaiting();
     }
 
     /// The quota state of one tenant. The polling thread owns the fields that are not volatile.
     private static final class Space {
         private static final long NONE = Long.MIN_VALUE;
 
+        private final AtomicLong allowanceBytes = new AtomicLong();
         private volatile Tenant tenant;
+        private long storedBytes;
         private long measuredRevision = NONE;
         private int measuredLeases;
         private boolean unsure;
@@ -414,6 +469,16 @@ public final class SpaceKeeper implements AutoCloseable {
 
         Space(Tenant tenant) {
             this.tenant = tenant;
+            allowanceBytes.set(marginBytes());
+        }
+
+        void renewAllowance() {
+            long left = Math.max(0, tenant.quota().storedBytes() - storedBytes);
+            allowanceBytes.set(LongMath.saturatedAdd(left, marginBytes()));
+        }
+
+        private long marginBytes() {
+            return Math.max(MARGIN_BYTES_MIN, tenant.quota().storedBytes() / MARGIN_DIVISOR);
         }
 
         /// Returns whether the space that compactions have freed has been reclaimed on this node.

@@ -54,6 +54,8 @@ class SpaceQuotaTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
+    private static final String SMALL_QUOTA = "[limits]\nbackend_quota_bytes = 1000000\n";
+
     private static final String TENANTS =
             """
             [limits]
@@ -194,6 +196,36 @@ class SpaceQuotaTest {
                 () -> answer(() -> kv.put(put("a", 10))).equals("OK"),
                 lattice::logTails);
         assertThat(alarms(healing)).isEmpty();
+    }
+
+    /// The text makes the estimate exceed the quota, and the flush that corrects it delays the next one.
+    @Test
+    void fastWritersDoNotOutrunTheMeasurement() {
+        TestCluster lattice = CLUSTERS.plain("outrun", new LatticeKind(SMALL_QUOTA), 1);
+        var kv = KVGrpc.newBlockingStub(lattice.client(0).channel());
+        PutRequest.Builder put = PutRequest.newBuilder();
+        for (int i = 0; i < 12; i++) {
+            var _ =
+                    kv.put(
+                            put.setKey(ByteString.copyFromUtf8("text/" + i))
+                                    .setValue(ByteString.copyFromUtf8("text ".repeat(20_000)))
+                                    .build());
+        }
+
+        Random random = new Random(1);
+        byte[] value = new byte[100_000];
+        int stored = 0;
+        String outcome = "OK";
+        for (; outcome.equals("OK") && stored < PUTS_MAX; stored++) {
+            random.nextBytes(value);
+            put.setKey(ByteString.copyFromUtf8("random/" + stored))
+                    .setValue(ByteString.copyFrom(value));
+            outcome = answer(() -> kv.put(put.build()));
+        }
+
+        assertThat(outcome).contains("database space exceeded");
+        assertThat(stored * value.length).isBetween(900_000, 1_800_000);
+        lattice.close();
     }
 
     @Test
