@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.groups.MemberChoice;
 import io.lattice.gateway.json.CallHeaders;
@@ -49,6 +50,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
                             "hasleader",
                             "client-api-version",
                             "grpcgateway-accept",
+                            TenantAdmission.MAINTENANCE.name(),
                             SessionLease.ID.name(),
                             ReadOrder.DIVERTED.name(),
                             StreamHandover.STATE.name(),

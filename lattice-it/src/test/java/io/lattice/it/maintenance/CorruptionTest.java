@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.lattice.it.Clusters;
 import io.lattice.it.Http;
 import io.lattice.it.cluster.Await;
+import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
@@ -24,6 +25,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -86,12 +89,21 @@ class CorruptionTest {
         assertThat(Http.get(lattice.clientUrl(ODD) + "/readyz").statusCode()).isEqualTo(503);
         assertThat(Http.get(lattice.clientUrl(0) + "/readyz").statusCode()).isEqualTo(200);
 
+        Command.Result routine = etcdctl(lattice).run("alarm", "disarm");
+        assertThat(routine.exit()).isNotZero();
+        assertThat(routine.err()).contains("lattice tenant disarm default --corrupt");
+        assertThat(alarms(lattice)).contains(odd);
+        if (!large) {
+            assertOnlySavedOnRequest(lattice);
+        }
+
         // It finds it itself.
         lattice.terminate(ODD);
         Path config = lattice.node(ODD).config();
         Files.writeString(
                 config, Files.readString(config).replace("at_start = false", "at_start = true"));
-        assertThat(etcdctl(lattice).run("alarm", "disarm").orThrow().out()).contains(odd);
+        assertThat(tenant(lattice, 0, "disarm", "--corrupt").orThrow().out())
+                .contains("no longer has the CORRUPT alarm");
         lattice.startNode(ODD);
         Await.until(
                 "the node says that it isn't served",
@@ -115,6 +127,26 @@ class CorruptionTest {
                 .isEqualTo(lattice.client(0).hashKv(0).getHash());
         assertThat(hash(lattice, ODD)).isEqualTo(hash(lattice, 0));
         lattice.close();
+    }
+
+    /// Like a member that is cut off, this one serves no linearizable read.
+    private static void assertOnlySavedOnRequest(TestCluster lattice) {
+        Path saved = lattice.node(ODD).directory().resolve("saved.db");
+
+        assertThat(tenant(lattice, ODD, "snapshot", saved.toString(), "--command-timeout=2s").err())
+                .contains("--serializable");
+        assertThat(saved).doesNotExist();
+
+        tenant(lattice, ODD, "snapshot", saved.toString(), "--serializable").orThrow();
+        assertThat(saved).isNotEmptyFile();
+    }
+
+    private static Command.Result tenant(
+            TestCluster lattice, int node, String command, String... arguments) {
+        List<String> words = new ArrayList<>(List.of("tenant", command, "default"));
+        words.addAll(List.of(arguments));
+        words.add("--endpoints=" + lattice.clientUrl(node));
+        return Command.lattice(LIMIT, words);
     }
 
     /// The leader may have passed the damaged key while its member was down, and a round over a large store takes

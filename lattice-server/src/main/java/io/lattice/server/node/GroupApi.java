@@ -18,6 +18,7 @@ import io.lattice.gateway.lock.LockService;
 import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.lock.WaitingCalls;
 import io.lattice.gateway.maintenance.ClusterService;
+import io.lattice.gateway.maintenance.DisarmGuard;
 import io.lattice.gateway.maintenance.MaintenanceService;
 import io.lattice.gateway.maintenance.SpaceGate;
 import io.lattice.gateway.maintenance.SpaceKeeper;
@@ -208,7 +209,7 @@ final class GroupApi {
                         node.config().limits().requestTimeout(),
                         node.threads().scheduler());
         return Stream.of(
-                maintenance.bindService(),
+                ServerInterceptors.intercept(maintenance, new DisarmGuard(raft)),
                 cluster.bindService(),
                 authentication.service().bindService(),
                 NodeViews.authorization(),

@@ -69,7 +69,7 @@ final class InterceptorOrderTest {
                 Arguments.of("etcdserverpb.Lease/LeaseGrant", OF_DATA),
                 Arguments.of("v3lockpb.Lock/Unlock", OF_DATA + " SessionLease"),
                 Arguments.of("v3electionpb.Election/Resign", OF_DATA + " SessionLease"),
-                Arguments.of("etcdserverpb.Maintenance/Status", OF_GROUP),
+                Arguments.of("etcdserverpb.Maintenance/Status", OF_GROUP + " DisarmGuard"),
                 Arguments.of("etcdserverpb.Cluster/MemberList", OF_GROUP),
                 Arguments.of("etcdserverpb.Auth/AuthStatus", OF_GROUP));
     }
