@@ -71,6 +71,10 @@ final class Mistakes {
             return status.getDescription()
                     + "; use a user that has the role root, or a permission for these keys";
         }
+        if (Refusal.USER_NOT_FOUND.text().equals(status.getDescription())) {
+            return status.getDescription()
+                    + "; the cluster has users, but none is named like the common name of this certificate. Give --user root, or add that user with `etcdctl --user root user add NAME --no-password` and `etcdctl --user root user grant-role NAME root`";
+        }
         return lasting(status);
     }
 
