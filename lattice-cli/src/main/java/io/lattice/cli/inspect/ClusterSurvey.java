@@ -142,13 +142,22 @@ public final class ClusterSurvey {
                 groups.put(group.getName(), group);
             }
         }
-        report.getTenantsList()
-                .forEach(tenant ->
-                        tenants.merge(
-                                tenant.getName(),
-                                tenant,
-                                (one, other) ->
-                                        other.getRevision() > one.getRevision() ? other : one));
+        for (TenantReport tenant : report.getTenantsList()) {
+            // The leader's quota is the one that raises the alarm.
+            boolean leads =
+                    report.getGroupsList().stream()
+                            .anyMatch(group ->
+                                    group.getName().equals(tenant.getGroup())
+                                            && group.getLeader().equals(report.getNode()));
+            tenants.merge(
+                    tenant.getName(),
+                    tenant,
+                    (one, other) ->
+                            other.getRevision() > one.getRevision()
+                                            || (leads && other.getRevision() == one.getRevision())
+                                    ? other
+                                    : one);
+        }
     }
 
     private void addRoles(GroupReport group) {

@@ -89,6 +89,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
         }
         certificates.forEach(
                 (certificate, nodes) -> checkCertificate(certificate, String.join(", ", nodes)));
+        new SettingFindings(reports, findings).check();
     }
 
     private void checkDisk(String node, DiskReport disk) {

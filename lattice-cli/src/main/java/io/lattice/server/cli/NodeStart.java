@@ -53,10 +53,17 @@ final class NodeStart {
         try {
             config = ConfigLoader.load(file, environment, Map.of());
         } catch (ConfigException e) {
-            err.println(e.getMessage());
-            return Main.MISUSED;
+            return refuse(e, err);
         }
         return run(config, List.of(), false, runner);
+    }
+
+    /// Prints why a configuration cannot be loaded.
+    ///
+    /// @return the exit code. The systemd unit repeats every failed start except one with [Main#MISUSED].
+    static int refuse(ConfigException failure, PrintWriter err) {
+        err.println(failure.getMessage());
+        return failure.mayPass() ? Main.FAILED : Main.MISUSED;
     }
 
     /// Runs a node of `lattice start` until it stops.

@@ -88,8 +88,7 @@ final class StartCommand implements Callable<Integer> {
         try {
             config = load();
         } catch (ConfigException e) {
-            spec.commandLine().getErr().println(e.getMessage());
-            return Main.MISUSED;
+            return NodeStart.refuse(e, spec.commandLine().getErr());
         }
         return NodeStart.run(config, List.of(), forceNewCluster, runner);
     }

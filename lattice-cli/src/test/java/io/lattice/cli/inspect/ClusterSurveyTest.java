@@ -31,7 +31,10 @@ final class ClusterSurveyTest {
         List.of("n1", "n2", "n3")
                 .forEach(member -> group.addMembersBuilder().setNode(member).setResponds(true));
         report.setLife("first").addTenantsBuilder().setName("default");
-        report.getVitalsBuilder().setElectionTimeoutMs(500);
+        report.getVitalsBuilder()
+                .setElectionTimeoutMs(500)
+                .putSharedSettings("limits.txn_ops", "128")
+                .putSharedSettings("auth.token", "simple");
         return report;
     }
 
@@ -78,6 +81,26 @@ final class ClusterSurveyTest {
         assertWarning(
                 report -> report.getGroupsBuilder(0).getMembersBuilder(2).setResponds(false),
                 "n1 gets no response from n3");
+    }
+
+    @Test
+    void settingsThatDifferAreNamedWithTheirNodes() {
+        assertWarning(
+                report -> report.getVitalsBuilder().putSharedSettings("limits.txn_ops", "500"),
+                "differ in limits.txn_ops: 128 on n2, n3; 500 on n1.");
+        assertProblem(
+                report -> report.getVitalsBuilder().putSharedSettings("auth.token", "jwt"),
+                "jwt on n1");
+        assertProblem(
+                report -> report.getGroupsBuilder(0).setDurability("async"), "durability.mode");
+    }
+
+    @Test
+    void anOlderNodeThatReportsNoSettingsDoesNotDiffer() {
+        assertThat(
+                        view(report -> report.getVitalsBuilder().clearSharedSettings())
+                                .getFindingsList())
+                .isEmpty();
     }
 
     @Test

@@ -215,7 +215,7 @@ class CommandLineTest {
 
     @Test
     void startWithBadConfigurationStartsNothing() {
-        assertThat(run("start", "--config", path("none.toml"))).isEqualTo(MISUSED);
+        assertThat(run("start", "--config", path("none.toml"))).isEqualTo(FAILED);
 
         assertThat(err.toString()).contains("the configuration file does not exist");
         assertThat(started).isEmpty();

@@ -179,6 +179,11 @@ public final class TokenKeys {
         return method;
     }
 
+    /// Returns bytes that are equal for the keys that accept the same tokens.
+    public byte[] fingerprint() {
+        return publicKey == null ? sign(PROBE) : publicKey.getEncoded();
+    }
+
     /// Returns whether there is a key to sign with.
     public boolean canSign() {
         return secret != null || privateKey != null;

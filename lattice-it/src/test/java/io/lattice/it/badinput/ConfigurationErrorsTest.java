@@ -105,7 +105,7 @@ class ConfigurationErrorsTest {
 
         Command.Result result = Command.run(Duration.ofSeconds(30), command);
 
-        assertThat(result.exit()).isEqualTo(2);
+        assertThat(result.exit()).as("a status after which systemd tries again").isOne();
         assertThat(result.out() + result.err()).contains("nowhere.toml");
     }
 }

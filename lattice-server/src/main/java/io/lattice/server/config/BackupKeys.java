@@ -35,7 +35,7 @@ final class BackupKeys {
                     duration(Duration.ofDays(3_650)),
                     BackupConfig.DEFAULT_RETENTION);
 
-    private static final ConfigKey<Duration> HOLD_MAX =
+    static final ConfigKey<Duration> HOLD_MAX =
             ConfigKey.withDefault(
                     "backup.hold_max", duration(Duration.ofDays(30)), Duration.ofHours(1));
 
@@ -77,10 +77,10 @@ final class BackupKeys {
                     ValueType.text(
                             Pattern.compile("\\p{Graph}{1,2048}"),
                             "the id, alias or ARN of a key"));
-    private static final ConfigKey<Path> KEYRING =
+    static final ConfigKey<Path> KEYRING =
             ConfigKey.optional("encryption.keyring_path", ValueType.path());
 
-    private static final ConfigKey<List<String>> KEYRING_COMMAND =
+    static final ConfigKey<List<String>> KEYRING_COMMAND =
             ConfigKey.optional(
                     "encryption.keyring_command",
                     ValueType.someOf(
@@ -192,19 +192,19 @@ final class BackupKeys {
         try {
             var _ = KeyringFile.read(file);
         } catch (KeyringException e) {
-            settings.report(
+            settings.reportSurroundings(
                     KEYRING,
                     "%s is not a valid keyring: %s"
                             .formatted(ValueType.quote(file.toString()), e.problem()));
         } catch (IOException e) {
-            settings.report(KEYRING, String.valueOf(e.getMessage()));
+            settings.reportSurroundings(KEYRING, String.valueOf(e.getMessage()));
         }
     }
 
     private static @Nullable Path readable(Settings settings, ConfigKey<Path> key) {
         Path file = settings.getPath(key);
         if (file != null && (!Files.isRegularFile(file) || !Files.isReadable(file))) {
-            settings.report(
+            settings.reportSurroundings(
                     key,
                     "cannot read %s. Check that it exists, is a regular file, and is readable by this user."
                             .formatted(ValueType.quote(file.toString())));

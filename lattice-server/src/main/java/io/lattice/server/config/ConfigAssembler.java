@@ -110,7 +110,8 @@ final class ConfigAssembler {
                 tenants,
                 telemetry,
                 tuning,
-                Contradictions.of(settings));
+                Contradictions.of(settings),
+                SharedSettings.of(settings, tuning.auth().jwt()));
     }
 
     private ControlPlane controlPlane(GrpcListener grpc) {
@@ -285,7 +286,7 @@ final class ConfigAssembler {
             return Path.of(key.name()).toAbsolutePath();
         }
         if (isOtherThanDirectory(path)) {
-            settings.report(
+            settings.reportSurroundings(
                     key,
                     "%s exists, but is not a directory. Give a directory, or a path where one can be created."
                             .formatted(ValueType.quote(path.toString())));
@@ -364,14 +365,20 @@ final class ConfigAssembler {
             return TokenKeys.load(SignMethod.of(method).orElseThrow(), privateKey, publicKey);
         } catch (IOException | GeneralSecurityException e) {
             boolean alone = privateKey == null && publicKey != null;
-            settings.report(
-                    alone ? ConfigKeys.AUTH_JWT_PUBLIC_KEY : ConfigKeys.AUTH_JWT_PRIVATE_KEY,
+            ConfigKey<Path> key =
+                    alone ? ConfigKeys.AUTH_JWT_PUBLIC_KEY : ConfigKeys.AUTH_JWT_PRIVATE_KEY;
+            String message =
                     "cannot load the JWT keys for auth.jwt_sign_method \"%s\": %s"
                             .formatted(
                                     method,
                                     e instanceof NoSuchFileException
                                             ? e.getMessage() + " does not exist"
-                                            : e.getMessage()));
+                                            : e.getMessage());
+            if (settings.has(key)) {
+                settings.reportSurroundings(key, message);
+            } else {
+                settings.report(key, message);
+            }
             return null;
         }
     }
@@ -383,7 +390,7 @@ final class ConfigAssembler {
             // Reads the kernel's host name, because the resolver could return an alias.
             name = Files.readString(HOST_NAME).strip();
         } catch (IOException e) {
-            settings.report(
+            settings.reportSurroundings(
                     ConfigKeys.CLUSTER_NODE_ID,
                     "not set, and the host name, which is the default, cannot be read (%s). Set it to %s."
                             .formatted(e, ConfigKeys.CLUSTER_NODE_ID.type().expected()));
@@ -392,7 +399,7 @@ final class ConfigAssembler {
         if (ConfigKeys.CLUSTER_NODE_ID.type().accepts().test(name)) {
             return name;
         }
-        settings.report(
+        settings.reportSurroundings(
                 ConfigKeys.CLUSTER_NODE_ID,
                 "not set, and the host name %s, which is the default, is not a valid node ID. Set it to %s."
                         .formatted(

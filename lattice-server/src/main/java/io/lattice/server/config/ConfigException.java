@@ -23,12 +23,23 @@ public final class ConfigException extends Exception {
         return problems;
     }
 
+    /// Returns whether the same configuration may be valid later, because only its surroundings are at fault.
+    public boolean mayPass() {
+        return problems.stream().allMatch(Problem::mayPass);
+    }
+
     /// One problem in the configuration.
     ///
     /// @param place the source location: `file:line`, `environment LATTICE_…` or `command line`
     /// @param key the dotted key, or another subject of the problem, such as `syntax`
     /// @param message what is wrong, and what to do about it
-    public record Problem(String place, String key, String message) {
+    /// @param mayPass whether the cause is a file, the clock or the host's name, and not the configuration's text
+    public record Problem(String place, String key, String message, boolean mayPass) {
+        /// Creates a problem that lasts until the configuration is changed.
+        public Problem(String place, String key, String message) {
+            this(place, key, message, false);
+        }
+
         /// Returns the line that operators see: `place: key: message`.
         @Override
         public String toString() {

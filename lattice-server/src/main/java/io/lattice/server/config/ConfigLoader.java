@@ -103,8 +103,9 @@ public final class ConfigLoader {
         try {
             return TextFiles.read(file, StandardCharsets.UTF_8);
         } catch (IOException e) {
+            boolean mayPass = !Files.isDirectory(file) && !(e instanceof CharacterCodingException);
             throw new ConfigException(
-                    List.of(new Problem(file.toString(), "file", unreadable(file, e))));
+                    List.of(new Problem(file.toString(), "file", unreadable(file, e), mayPass)));
         }
     }
 

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// The constructor throws an [IllegalArgumentException] that names all violated rules.
 ///
 /// @param contradictions the settings that do not mean what they say, but do not prevent a start
+/// @param sharedSettings the values that must be the same on all nodes, as texts by key
 public record LatticeConfig(
         ControlPlane controlPlane,
         Cluster cluster,
@@ -35,7 +36,8 @@ public record LatticeConfig(
         Tenants tenants,
         Telemetry telemetry,
         Tuning tuning,
-        List<ConfigException.Problem> contradictions) {
+        List<ConfigException.Problem> contradictions,
+        Map<String, String> sharedSettings) {
     /// The minimum value of `raft.snapshot_threshold_entries`.
     public static final int SNAPSHOT_ENTRIES_MIN = 100;
 
@@ -47,6 +49,7 @@ public record LatticeConfig(
 
     public LatticeConfig {
         contradictions = List.copyOf(contradictions);
+        sharedSettings = Map.copyOf(sharedSettings);
         List<ConfigRules.Violation> violations =
                 ConfigRules.check(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning);
         if (!violations.isEmpty()) {
@@ -93,7 +96,15 @@ public record LatticeConfig(
                         cluster.callerTls(),
                         cluster.plainPort());
         return new LatticeConfig(
-                controlPlane, renamed, grpc, storage, tenants, telemetry, tuning, contradictions);
+                controlPlane,
+                renamed,
+                grpc,
+                storage,
+                tenants,
+                telemetry,
+                tuning,
+                contradictions,
+                sharedSettings);
     }
 
     /// Returns the `durability` section.

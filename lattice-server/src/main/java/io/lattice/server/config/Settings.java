@@ -134,6 +134,14 @@ final class Settings {
         report(place(key), key.name(), message);
     }
 
+    /// Reports what is wrong with the file or other part of the surroundings on which a key depends.
+    /// A service manager repeats a start that has failed only for such reasons.
+    void reportSurroundings(ConfigKey<?> key, String message) {
+        broken.add(key.name());
+        Place place = place(key);
+        located.add(new Located(place, new Problem(place.toString(), key.name(), message, true)));
+    }
+
     void report(Place place, String key, String message) {
         located.add(new Located(place, new Problem(place.toString(), key, message)));
     }

@@ -168,7 +168,8 @@ final class TlsAssembler {
         if (rules.revoked() != null) {
             TlsMaterial.problems(files).stream()
                     .filter(problem -> problem.part() == TlsMaterial.Part.REVOKED)
-                    .forEach(problem -> settings.report(ConfigKeys.CLUSTER_CRL, problem.message()));
+                    .forEach(problem ->
+                            settings.reportSurroundings(ConfigKeys.CLUSTER_CRL, problem.message()));
         }
         return files;
     }
@@ -246,7 +247,7 @@ final class TlsAssembler {
                                 case CA -> caKey == null ? chainKey : caKey;
                                 case REVOKED -> crlKey;
                             };
-                    settings.report(culprit, problem.message());
+                    settings.reportSurroundings(culprit, problem.message());
                 });
         return files;
     }

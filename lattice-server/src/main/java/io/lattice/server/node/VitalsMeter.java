@@ -163,6 +163,7 @@ final class VitalsMeter {
         trends.addTo(vitals, viewer);
         if (viewer.isAdministrator()) {
             vitals.addAllDisks(instruments.disks().reports())
+                    .putAllSharedSettings(config.sharedSettings())
                     .setOpenFiles(OpenFiles.openNow())
                     .setOpenFilesMax(OpenFiles.ofProcess().limit());
             config.contradictions()

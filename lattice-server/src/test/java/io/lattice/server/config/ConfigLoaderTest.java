@@ -1,8 +1,10 @@
 package io.lattice.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.raft.connections.Processors;
 import io.lattice.server.config.LatticeConfig.LogLevel;
@@ -75,6 +77,43 @@ class ConfigLoaderTest extends ConfigFixture {
         assertThat(config.cluster().peers()).containsExactly(new Peer("n1", raft));
         assertThat(config.durability().quorumSize()).isEqualTo(1);
         assertThat(config.cluster().tls()).isNull();
+    }
+
+    @Test
+    void onlyAFailureOfTheSurroundingsMayPass() throws Exception {
+        String noKey = "auth.token = \"jwt\"\n" + MINIMAL;
+        String lateFiles =
+                "auth.jwt_private_key_path = \"late\"\nencryption.keyring_path = \"late\"\n"
+                        + "cluster.tls_chain_path = \"late\"\ncluster.tls_key_path = \"late\"\n"
+                        + "cluster.tls_ca_path = \"late\"\n"
+                        + noKey;
+
+        assertThatExceptionOfType(ConfigException.class)
+                .isThrownBy(() -> load(lateFiles))
+                .matches(ConfigException::mayPass);
+        for (String lasting : List.of(noKey, "limits.txn_ops = 0\n" + lateFiles)) {
+            assertThatExceptionOfType(ConfigException.class)
+                    .isThrownBy(() -> load(lasting))
+                    .matches(failure -> !failure.mayPass());
+        }
+    }
+
+    @Test
+    void sharedSettingsDifferOnlyIfTheirMeaningDoes() throws Exception {
+        Map<String, String> defaults = load(MINIMAL).sharedSettings();
+        String same =
+                "limits.txn_ops = 128\nraft.avoid_leadership = true\nlimits.store_threads = 3\n"
+                        + "tenants.auto_compaction_retention = \"0s\"\n";
+        String other =
+                "limits.txn_ops = 5\nraft.election_timeout_min_ms = 501\n"
+                        + "tenants.tenant.acme.qps_limit = 1\n";
+
+        assertThat(load(same + MINIMAL).sharedSettings()).isEqualTo(defaults);
+        assertThat(
+                        Maps.difference(load(other + MINIMAL).sharedSettings(), defaults)
+                                .entriesDiffering())
+                .containsOnlyKeys(
+                        "limits.txn_ops", "raft.election_timeout_min_ms", "[tenants.tenant.*]");
     }
 
     @Test
@@ -465,7 +504,8 @@ class ConfigLoaderTest extends ConfigFixture {
                                 valid.tenants(),
                                 valid.telemetry(),
                                 valid.tuning(),
-                                List.of()))
+                                List.of(),
+                                Map.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("durability.quorum_size: invalid value 7:");
     }
