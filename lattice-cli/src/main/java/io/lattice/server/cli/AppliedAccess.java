@@ -1,5 +1,8 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.catalog.ExposedControlPlane;
+import io.lattice.cp.client.ControlPlaneException;
+import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.Problem;
@@ -18,7 +21,11 @@ final class AppliedAccess {
     ///
     /// @param node the configuration of a node, or null if the command was given none
     static List<Problem> problems(
-            DocumentDraft stored, ManifestDocuments applied, @Nullable LatticeConfig node) {
+            DocumentDraft stored,
+            ManifestDocuments applied,
+            @Nullable LatticeConfig node,
+            ControlPlaneClient client)
+            throws ControlPlaneException {
         List<Problem> problems = new ArrayList<>();
         List<String> added = Restrictions.added(stored.tenants(), applied.tenants());
         if (lacksTls(applied, node)) {
@@ -34,6 +41,10 @@ final class AppliedAccess {
                             ? Restrictions.present(applied.tenants())
                             : added,
                     "identities and server names need a closed cluster. Add \"access\": {\"administrators\": [\"IDENTITY\"]} to the manifest, or run `lattice cluster close --admin IDENTITY`, with the identity of your own certificate. List the default tenant's clients too, or they lose access.");
+        } else if (!added.isEmpty()
+                && node != null
+                && ExposedControlPlane.isExposed(node, client)) {
+            add(problems, added, ExposedControlPlane.CAUSE + ". " + ExposedControlPlane.ADVICE);
         }
         add(
                 problems,

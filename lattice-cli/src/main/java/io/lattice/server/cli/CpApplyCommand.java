@@ -106,7 +106,8 @@ final class CpApplyCommand implements Callable<Integer> {
                 new PrunedTenants(notes, former, documents.tenants(), spec.commandLine().getErr());
         List<Problem> problems = new ArrayList<>(pruned.problems());
         problems.addAll(ManifestSteps.listedNodes(former, documents));
-        problems.addAll(AppliedAccess.problems(stored, documents, connection.node(environment)));
+        problems.addAll(
+                AppliedAccess.problems(stored, documents, connection.node(environment), client));
         if (ManifestDocuments.parse(reading.values())
                 instanceof ManifestDocuments.Outcome.Good(ManifestDocuments before)) {
             problems.addAll(ManifestSteps.problemsOfEdit(before, documents));

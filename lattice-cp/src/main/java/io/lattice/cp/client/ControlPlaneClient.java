@@ -1,5 +1,10 @@
 package io.lattice.cp.client;
 
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.admin.DescribeAccessRequest;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.AccessStatus;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -33,9 +38,11 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads, writes and watches the keys under one prefix in the control plane, an etcd-compatible
 /// cluster. A read fails over to the next endpoint when an endpoint gives no usable response in
-/// time. Only one thread may use the client, except for [#close()].
+/// time. Only one thread may use the client, except for [#close()] and
+/// [#admitsEveryCertificate()].
 public final class ControlPlaneClient implements AutoCloseable {
     private static final int PAGE_KEYS = 200;
+    private static final int PROBE_SECONDS = 2;
     private static final int READING_BYTES_MAX = 64 << 20;
 
     /// Large enough for a full page of maximum-size documents.
@@ -48,7 +55,7 @@ public final class ControlPlaneClient implements AutoCloseable {
     private final String prefix;
     private final Duration patience;
     private final LongSupplier nanos;
-    private int current;
+    private volatile int current;
 
     /// Creates a client that connects on first use.
     ///
@@ -101,7 +108,8 @@ public final class ControlPlaneClient implements AutoCloseable {
             } catch (StatusRuntimeException e) {
                 failures.add(describe(endpoints.get(current), e.getStatus()));
                 last = e;
-                current = (current + 1) % channels.size();
+                int next = (current + 1) % channels.size();
+                current = next;
             }
         }
         throw unanswered(failures, last);
@@ -245,6 +253,42 @@ public final class ControlPlaneClient implements AutoCloseable {
                     : OptionalLong.empty();
         } catch (StatusRuntimeException e) {
             throw unanswered(List.of(describe(endpoints.get(current), e.getStatus())), e);
+        }
+    }
+
+    /// Returns whether the endpoint in use has TLS, but neither users nor the rules of a closed Lattice
+    /// cluster restrict who may use it.
+    ///
+    /// @throws ControlPlaneException if it gives no usable response within two seconds
+    public boolean admitsEveryCertificate() throws ControlPlaneException {
+        int asked = current;
+        if (!"https".equals(endpoints.get(asked).getScheme())) {
+            return false;
+        }
+        Deadline deadline = Deadline.after(PROBE_SECONDS, TimeUnit.SECONDS);
+        try {
+            return !AuthGrpc.newBlockingStub(channels.get(asked))
+                            .withDeadline(deadline)
+                            .authStatus(AuthStatusRequest.getDefaultInstance())
+                            .getEnabled()
+                    && AdminGrpc.newBlockingStub(channels.get(asked))
+                                    .withDeadline(deadline)
+                                    .describeAccess(DescribeAccessRequest.getDefaultInstance())
+                                    .getState()
+                            == AccessStatus.State.OPEN;
+        } catch (StatusRuntimeException e) {
+            return switch (e.getStatus().getCode()) {
+                // It is an etcd, which cannot be closed.
+                case UNIMPLEMENTED -> true;
+                case PERMISSION_DENIED, INVALID_ARGUMENT, FAILED_PRECONDITION -> false;
+                default ->
+                        throw unanswered(
+                                List.of(
+                                        endpoints.get(asked)
+                                                + ": "
+                                                + CallFailures.describe(e.getStatus())),
+                                e);
+            };
         }
     }
 

@@ -1,5 +1,9 @@
 package io.lattice.it.tenant;
 
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -38,6 +42,47 @@ class ControlPlaneAccessTest {
         close();
         aMemberThatMissesARevocationIsFencedOff();
         aControlPlaneThatGoesBackIsRefused();
+    }
+
+    /// The nodes have no `control_plane.tls_*`, as in the deployment guide's minimal configuration.
+    @Test
+    void identitiesNeedAControlPlaneThatKeepsTheTenantsOut() throws IOException {
+        TestCluster plane = CLUSTERS.secure("exposed", new EtcdKind(false), 1);
+        manifest = new ControlPlane(plane);
+        cluster =
+                CLUSTERS.prepare(
+                        TestCluster.Plan.secure(
+                                LatticeKind.placed(manifest.section() + LatticeKind.CLOSED),
+                                1,
+                                CLUSTERS.directory("sharing")));
+        grown = new GrownCluster(cluster);
+        Files.writeString(
+                cluster.tls().ca(), Files.readString(plane.tls().ca()), StandardOpenOption.APPEND);
+        plane.takeDown(0);
+        Files.copy(cluster.tls().ca(), plane.tls().ca(), StandardCopyOption.REPLACE_EXISTING);
+        plane.startAll();
+        manifest.putGroup("g1", cluster, 0);
+        manifest.putTenant("default", "g1");
+        manifest.putTenant("earlier", "g1", "earlier");
+        cluster.startAll();
+        grown.awaitGroups();
+
+        assertThat(grown.lattice("tenant", "create", "acme", "--identity=acme").err())
+                .contains("any client could edit the manifest");
+        assertThat(grown.lattice("status").out()).contains("any client could edit the manifest");
+
+        for (String words :
+                List.of(
+                        "user add root:secret",
+                        "user add server --no-password",
+                        "user grant-role root root",
+                        "user grant-role server root",
+                        "auth enable")) {
+            Etcdctl.of(plane, 0).run(words.split(" ")).orThrow();
+        }
+
+        grown.lattice("tenant", "create", "acme", "--identity=acme").orThrow();
+        assertThat(grown.lattice("status").out()).doesNotContain("edit the manifest");
     }
 
     private void start() throws IOException {

@@ -1,5 +1,7 @@
 package io.lattice.server.catalog;
 
+import io.lattice.server.config.LatticeConfig;
+import io.lattice.cp.document.Restrictions;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -26,12 +28,18 @@ final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
     private final CpAgent agent;
     private final ControlPlaneClient client;
     private final TenantDefaults defaults;
+    private final LatticeConfig config;
 
     /// Only one thread may use the client at a time.
     private final Lock lock = new ReentrantLock();
 
     /// Creates the catalog, which owns and closes the client.
-    ControlPlaneCatalog(CpAgent agent, ControlPlaneClient client, TenantDefaults defaults) {
+    ControlPlaneCatalog(
+            CpAgent agent,
+            ControlPlaneClient client,
+            TenantDefaults defaults,
+            LatticeConfig config) {
+        this.config = config;
         this.agent = agent;
         this.client = client;
         this.defaults = defaults;
@@ -95,6 +103,11 @@ final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
         };
     }
 
+    /// Returns whether the tenants' certificates can write to the control plane.
+    boolean isExposed() throws ControlPlaneException {
+        return ExposedControlPlane.isExposed(config, client);
+    }
+
     private static StatusRuntimeException unavailable(ControlPlaneException failure) {
         return Status.UNAVAILABLE
                 .withDescription(
@@ -139,6 +152,16 @@ final class ControlPlaneCatalog implements FollowedCatalog, AutoCloseable {
             rests.addAll(change.deleted());
             lock.lockInterruptibly();
             try {
+                if (!Restrictions.added(documents.tenants(), edited.tenants()).isEmpty()
+                        && isExposed()) {
+                    throw Status.FAILED_PRECONDITION
+                            .withDescription(
+                                    "lattice: cannot add identities or server names, because %s. %s"
+                                            .formatted(
+                                                    ExposedControlPlane.CAUSE,
+                                                    ExposedControlPlane.ADVICE))
+                            .asRuntimeException();
+                }
                 return client.commit(reading, rests, change.put(), change.deleted()).isPresent();
             } catch (ControlPlaneException e) {
                 throw unavailable(e);

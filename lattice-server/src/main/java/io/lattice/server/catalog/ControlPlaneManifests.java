@@ -1,5 +1,6 @@
 package io.lattice.server.catalog;
 
+import io.lattice.cp.client.ControlPlaneException;
 import io.lattice.cp.agent.CpAgent;
 import io.lattice.cp.agent.RefusedManifest;
 import io.lattice.cp.cache.CacheLimits;
@@ -72,7 +73,7 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
             return new ControlPlaneManifests(
                     agent,
                     new ControlPlaneCatalog(
-                            agent, client(config, settings, tls), settings.defaults()));
+                            agent, client(config, settings, tls), settings.defaults(), config));
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
             agent.close();
             throw e;
@@ -164,6 +165,16 @@ record ControlPlaneManifests(CpAgent agent, ControlPlaneCatalog catalog) impleme
     @Override
     public boolean isRefusing() {
         return agent.refused() != null;
+    }
+
+    @Override
+    public boolean isExposed() {
+        try {
+            return agent.outage() == null && catalog.isExposed();
+        } catch (ControlPlaneException e) {
+            LOG.debug("cannot ask the control plane whom it admits", e);
+            return false;
+        }
     }
 
     @Override

@@ -69,6 +69,10 @@ public sealed interface Manifests extends AutoCloseable
     /// Returns whether this node has rejected the control plane's current manifest.
     boolean isRefusing();
 
+    /// Returns whether the tenants' certificates are known to have write access to the control plane.
+    /// It may block for a call.
+    boolean isExposed();
+
     @Override
     void close();
 }

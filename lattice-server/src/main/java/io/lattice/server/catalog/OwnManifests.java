@@ -76,5 +76,10 @@ public record OwnManifests(CatalogManifest source, @Nullable AgreedManifest agre
     }
 
     @Override
+    public boolean isExposed() {
+        return false;
+    }
+
+    @Override
     public void close() {}
 }

@@ -1,5 +1,7 @@
 package io.lattice.server.node;
 
+import io.lattice.server.catalog.ExposedControlPlane;
+import io.lattice.server.catalog.Manifests;
 import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.inspect.Viewer;
@@ -13,7 +15,8 @@ final class AccessProblems {
 
     /// Returns the problems that a viewer may know of. The default tenant's clients may, because an
     /// operator whose certificate is not listed is no more than that.
-    static List<TenantProblem> of(LatticeConfig config, Tenants tenants, Viewer viewer) {
+    static List<TenantProblem> of(
+            LatticeConfig config, Manifests manifests, Tenants tenants, Viewer viewer) {
         boolean concerned =
                 viewer.isAdministrator()
                         || viewer.tenant().name().equals(config.tenants().defaultTenant());
@@ -26,7 +29,12 @@ final class AccessProblems {
                     "Turn on TLS with client certificates, and run `lattice cluster close --admin IDENTITY`. If all clients may use all tenants, run `lattice tenant set NAME --reset identity,server-name` for each tenant instead.");
         }
         if (!ClientPortMapping.administration(config).isOpen(tenants.access())) {
-            return List.of();
+            return viewer.isAdministrator() && manifests.isExposed()
+                    ? problem(
+                            "Tenants have identities or server names, but %s."
+                                    .formatted(ExposedControlPlane.CAUSE),
+                            ExposedControlPlane.ADVICE)
+                    : List.of();
         }
         return problem(
                 "The cluster is open, although tenants have identities or server names. A certificate that was never listed may use the default tenant, and any tenant whose server name it sends.",

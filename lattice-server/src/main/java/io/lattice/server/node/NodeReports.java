@@ -139,7 +139,8 @@ final class NodeReports implements ViewExchange.Source {
         if (manifests instanceof OwnManifests own) {
             report.addAllCatalogRivals(own.source().rivalNodes());
         }
-        report.addAllAccessProblems(AccessProblems.of(config, access.tenants().get(), viewer));
+        report.addAllAccessProblems(
+                AccessProblems.of(config, manifests, access.tenants().get(), viewer));
         if (viewer.isAdministrator()) {
             report.setOpenToUnlisted(isOpenToUnlisted())
                     .setBackupTo(Objects.toString(config.backup().to(), ""));

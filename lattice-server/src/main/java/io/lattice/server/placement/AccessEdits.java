@@ -87,7 +87,7 @@ public record AccessEdits(Supplier<Tenants> tenants, NodeIdentities nodes, Strin
         if (!added.isEmpty()) {
             throw ClusterCatalog.refusal(
                     Status.FAILED_PRECONDITION,
-                    "cannot give identities or server names to tenant %s while the cluster is open, because a certificate that no tenant lists could use the default tenant. Close the cluster with `lattice cluster close --admin %s`, which overrides tenants.default_tenant_open. If applications use the default tenant, list them before that with `lattice tenant set %s --identity`."
+                    "cannot give identities or server names to tenant %s while the cluster is open, because a certificate that no tenant lists could use the default tenant. Close the cluster with `lattice cluster close --admin %s`, or with tenants.default_tenant_open = false on every node. If applications use the default tenant, list them before that with `lattice tenant set %s --identity`."
                             .formatted(added.getFirst(), ownIdentity(caller), defaultTenant));
         }
     }
