@@ -77,9 +77,10 @@ final class MemberOptions {
         // A member that has run alone, or has restored data, does not join an existing cluster.
         boolean alone =
                 members.size() == 1 && (!known.isEmpty() || options.isOn("force-new-cluster"));
+        String state = alone || kept.areRestored() ? "new" : options.text("initial-cluster-state");
         settings.set(
                 "cluster.initial_state",
-                alone || kept.areRestored() ? "new" : options.text("initial-cluster-state"),
+                state.equals("new") ? "majority" : state,
                 "initial-cluster-state");
         peers(members, name, discovers ? "discovery-srv" : "initial-cluster");
         if (begunAs.isEmpty()

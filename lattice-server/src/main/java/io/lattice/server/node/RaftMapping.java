@@ -55,7 +55,8 @@ final class RaftMapping {
                 addresses(group.listeners()),
                 agreed,
                 agreed && config.cluster().initialState() == InitialState.EXISTING,
-                config.cluster().initialState() == InitialState.MANAGED,
+                config.cluster().initialState() == InitialState.NEW
+                        || config.cluster().initialState() == InitialState.MANAGED,
                 durability(config, group));
     }
 

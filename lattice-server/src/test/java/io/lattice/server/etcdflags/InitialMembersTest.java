@@ -79,7 +79,7 @@ class InitialMembersTest {
                         .config()
                         .cluster();
 
-        assertThat(cluster.initialState()).isEqualTo(InitialState.NEW);
+        assertThat(cluster.initialState()).isEqualTo(InitialState.MAJORITY);
         assertThat(cluster.name()).isEqualTo("first");
     }
 
@@ -160,7 +160,7 @@ class InitialMembersTest {
                     assertThat(cluster.peers())
                             .hasToString("[m1=http://127.0.0.1:1, m2=http://127.0.0.1:2]");
                     assertThat(cluster.name()).isEqualTo("again");
-                    assertThat(cluster.initialState()).isEqualTo(InitialState.NEW);
+                    assertThat(cluster.initialState()).isEqualTo(InitialState.MAJORITY);
                 });
         assertThat(start("--data-dir=m1.etcd", "--name=m3").config().cluster().nodeId())
                 .isEqualTo("m1");
