@@ -37,6 +37,7 @@ import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogBounds;
+import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -105,6 +106,8 @@ public final class GroupMember {
         this.host = host;
         this.group = group;
         NodeSettings settings = host.settings().node();
+        HeldDirectory.beforeWrite(settings.dataDirectory());
+        HeldDirectory.beforeWrite(settings.walDirectory());
         RaftGroupId groupId = RaftGroupId.valueOf(group.id());
         PeerSender members = new GroupSender(groupId, this::send);
         Duration electionTimeoutMax = host.settings().ratis().electionTimeoutMax();
@@ -568,6 +571,8 @@ public final class GroupMember {
 
     /// Returns whether this member may ask for votes.
     boolean mayStand() {
+        // An election stores a term.
+        stateMachine.beforeLogWrite();
         return damagedVoter.mayStand();
     }
 

@@ -177,6 +177,7 @@ public final class RaftHost implements AutoCloseable {
         RaftHost host = null;
         boolean started = false;
         try {
+            identity.guardDirectories(fatal);
             host =
                     new RaftHost(
                             settings,

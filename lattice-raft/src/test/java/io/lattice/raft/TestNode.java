@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -228,6 +229,12 @@ public final class TestNode implements AutoCloseable {
     /// @param snapshotThreshold log entries between two checkpoints
     static TestNode start(Plan settings, long snapshotThreshold)
             throws IOException, InterruptedException {
+        return start(settings, snapshotThreshold, (_, _) -> {});
+    }
+
+    /// @param halt runs on each thread that would end the process
+    static TestNode start(Plan settings, long snapshotThreshold, BiConsumer<String, Throwable> halt)
+            throws IOException, InterruptedException {
         List<String> fatal = new CopyOnWriteArrayList<>();
         RaftHost host =
                 RaftHost.start(
@@ -235,7 +242,10 @@ public final class TestNode implements AutoCloseable {
                         _ -> STORE,
                         snapshotThreshold,
                         /* selfRepair= */ true,
-                        (what, cause) -> fatal.add(what + ": " + cause));
+                        (what, cause) -> {
+                            fatal.add(what + ": " + cause);
+                            halt.accept(what, cause);
+                        });
         boolean open = false;
         try {
             GroupMember member = host.open(settings.group());

@@ -1,6 +1,7 @@
 package io.lattice.raft.log;
 
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ public record DivergenceMark(Path logFolder) {
     ///
     /// @param evidence what has shown the difference
     public void write(String evidence) throws IOException {
+        HeldDirectory.beforeWrite(logFolder);
         Files.writeString(file(), evidence + "\n", StandardCharsets.UTF_8);
         FileTrees.sync(file());
         FileTrees.sync(logFolder);

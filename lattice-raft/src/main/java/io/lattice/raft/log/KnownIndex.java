@@ -2,6 +2,7 @@ package io.lattice.raft.log;
 
 import com.google.common.primitives.Longs;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -78,6 +79,7 @@ public final class KnownIndex implements AutoCloseable {
     private synchronized void write(long index) {
         try {
             if (!closed) {
+                HeldDirectory.beforeWrite(file);
                 try (FileChannel channel =
                         FileChannel.open(
                                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

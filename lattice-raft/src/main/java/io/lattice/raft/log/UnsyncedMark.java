@@ -1,6 +1,7 @@
 package io.lattice.raft.log;
 
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -114,12 +115,14 @@ public final class UnsyncedMark {
     }
 
     private void write(String content) throws IOException {
+        HeldDirectory.beforeWrite(file);
         Files.writeString(file, content);
         FileTrees.sync(file);
         FileTrees.sync(file.resolveSibling(""));
     }
 
     private void delete() throws IOException {
+        HeldDirectory.beforeWrite(file);
         Files.deleteIfExists(file);
         FileTrees.sync(file.resolveSibling(""));
     }

@@ -10,6 +10,7 @@ import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -146,6 +147,8 @@ public final class GroupOpener {
         // election. Once it does, Ratis must not fall back to the founders: a sole founder would
         // elect itself.
         List<String> founders = folders.hasConfiguration() ? List.of() : known.of(entered.id());
+        HeldDirectory.beforeWrite(settings.dataDirectory());
+        HeldDirectory.beforeWrite(settings.walDirectory());
         given = true;
         calls.addGroup(ConfiguredPeers.of(group.get()).group(groupId, founders), !folders.hasLog());
         if (!hasLog) {

@@ -4,6 +4,7 @@ import io.lattice.raft.files.PropertiesFiles;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,6 +102,7 @@ record IdentityFile(List<Path> directories) {
 
     /// Replaces the file in both directories.
     void write(Properties content) throws IOException {
+        directories.forEach(HeldDirectory::beforeWrite);
         // A write that failed between its renames still needs its temporary file.
         finishWrite();
         byte[] text =

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 
 /// Holds this node's persistent Raft identity and the [Founders] records of its groups. Both are
 /// stored in the [IdentityFile] of the data directory and of the log directory.
@@ -136,6 +137,11 @@ public final class RaftIdentity implements AutoCloseable {
     /// Returns the identity under which Raft knows this node, as the text form of a [RaftId].
     public String raftId() {
         return raftId;
+    }
+
+    /// Ends the process if a directory is exchanged while this object is open, before anything is written there.
+    public void guardDirectories(BiConsumer<String, Throwable> fatal) throws IOException {
+        locks.guard(fatal);
     }
 
     public Founders founders() {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -17,7 +16,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
-import org.jspecify.annotations.Nullable;
 
 /// Passes a leader's AppendEntries requests to the Ratis server, and makes the responses
 /// acknowledge exactly what this node has stored. Stored means fsynced, except in the `ASYNC`
@@ -42,18 +40,17 @@ import org.jspecify.annotations.Nullable;
 final class Confirmations {
     private final RaftServer server;
     private final Predicate<RaftGroupId> appending;
-    private final BiConsumer<RaftGroupId, String> diverged;
+    private final Divergence divergence;
     private final VotesGiven votes = new VotesGiven();
 
     /// Creates the wrapper for one Ratis server.
     ///
     /// @param appending whether a group has a request with entries in flight
-    /// @param diverged receives the evidence if a leader sends another entry than the log has for the same term and index
     Confirmations(
             RaftServer server,
             Predicate<RaftGroupId> appending,
-            BiConsumer<RaftGroupId, String> diverged) {
-        this.diverged = diverged;
+            Divergence divergence) {
+        this.divergence = divergence;
         this.server = server;
         this.appending = appending;
     }
@@ -74,19 +71,14 @@ final class Confirmations {
     /// one at a time.
     CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
             throws IOException {
+        if (divergence.isFoundIn(groupOf(request), request)) {
+            // The process is ending. Without a response, no later request gets its turn meanwhile.
+            return new CompletableFuture<>();
+        }
         if (request.getEntriesCount() == 0) {
             return heartbeat(request);
         }
         RaftLog log = server.getDivision(groupOf(request)).getRaftLog();
-        TermIndex differing = differingEntry(request, log);
-        if (differing != null) {
-            diverged.accept(
-                    groupOf(request),
-                    "log entry %d of term %d differs between the leader and this node"
-                            .formatted(differing.getIndex(), differing.getTerm()));
-            // The process is ending. Without a response, no later request gets its turn meanwhile.
-            return new CompletableFuture<>();
-        }
         if (isDuplicate(request, log)) {
             return confirmDuplicate(request, log);
         }
@@ -98,31 +90,6 @@ final class Confirmations {
         return reply.thenComposeAsync(
                 done -> confirm(request, done),
                 task -> Thread.ofVirtual().name("append-to-follow").start(task));
-    }
-
-    /// Returns an entry that differs between the leader and this node, or null.
-    ///
-    /// Raft takes two entries with the same term and index to be equal. They differ if a majority has forgotten a term, and
-    /// has used its number again.
-    private static @Nullable TermIndex differingEntry(
-            AppendEntriesRequestProto request, RaftLog log) throws IOException {
-        if (PreviousEntryChecksum.differs(request, log)) {
-            return TermIndex.valueOf(request.getPreviousLog());
-        }
-        for (LogEntryProto sent : request.getEntriesList()) {
-            if (sent.getIndex() >= log.getNextIndex()) {
-                break;
-            }
-            LogEntryProto own = sent.hasStateMachineLogEntry() ? log.get(sent.getIndex()) : null;
-            if (own != null
-                    && own.getTerm() == sent.getTerm()
-                    && !own.getStateMachineLogEntry()
-                            .getLogData()
-                            .equals(sent.getStateMachineLogEntry().getLogData())) {
-                return TermIndex.valueOf(sent);
-            }
-        }
-        return null;
     }
 
     private static RaftGroupId groupOf(AppendEntriesRequestProto request) {

@@ -313,6 +313,7 @@ final class PushingAppender extends LogAppenderBase {
             AppendEntriesReplyProto response = next.response();
             if (response.getResult() == AppendResult.NOT_LEADER) {
                 metrics.onRequestNotLeader(follower);
+                machine().beforeLogWrite();
                 // LogAppender.onFollowerTerm would take the server's monitor.
                 getLeaderState().onFollowerTerm(getFollower(), response.getTerm());
                 continue;

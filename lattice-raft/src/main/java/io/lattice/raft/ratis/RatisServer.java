@@ -86,7 +86,7 @@ public final class RatisServer {
         /// not block.
         void stored(RaftGroupId group);
 
-        /// Reports that the leader has sent another entry than this node has for the same term and index. Does not block.
+        /// Reports that the leader contradicts this node's log ([Divergence]). Does not block.
         void diverged(RaftGroupId group, String evidence);
 
         /// Returns the handler of peer requests for a group, given the 16 bytes of its id. There is

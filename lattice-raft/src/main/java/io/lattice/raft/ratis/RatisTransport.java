@@ -34,7 +34,7 @@ import org.apache.ratis.util.ProtoUtils;
 /// @param machines returns the state machine of a group
 /// @param forgottenAfter the timeout after which an append counts as dropped ([SerializedAppends])
 /// @param stored is called when more of a group's log is on disk
-/// @param diverged is called when a leader's entry contradicts a group's log
+/// @param diverged is called when a leader contradicts a group's log
 record RatisTransport(
         Function<RaftGroupId, LogAppenders> appenders,
         PeerChannels channels,
@@ -108,8 +108,12 @@ record RatisTransport(
                                     transport::respond,
                                     transport.forgottenAfter,
                                     transport.stored,
+                                    group -> transport.machines.apply(group).beforeLogWrite(),
                                     group -> transport.votes.sync(group.getUuid()),
-                                    transport.diverged)),
+                                    new Divergence(
+                                            server,
+                                            group -> transport.machines.apply(group).history(),
+                                            transport.diverged))),
                     transport.votes,
                     transport.elections,
                     transport.mayStand,

@@ -21,7 +21,6 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -29,6 +28,8 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -85,8 +86,10 @@ final class SerializedAppends {
     private final Responder responder;
     private final Duration forgottenAfter;
     private final Consumer<RaftGroupId> stored;
+    private final Consumer<RaftGroupId> beforeVote;
     private final Consumer<RaftGroupId> syncVote;
     private final Confirmations confirmations;
+    private final Divergence divergence;
 
     /// One entry for each group that this process has opened.
     private final Map<RaftGroupId, Term> terms = new ConcurrentHashMap<>();
@@ -133,13 +136,16 @@ final class SerializedAppends {
             Responder responder,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored,
+            Consumer<RaftGroupId> beforeVote,
             Consumer<RaftGroupId> syncVote,
-            BiConsumer<RaftGroupId, String> diverged) {
+            Divergence divergence) {
         this.stored = stored;
+        this.beforeVote = beforeVote;
         this.syncVote = syncVote;
         this.elections = elections;
         this.server = server;
-        this.confirmations = new Confirmations(server, this::isAppending, diverged);
+        this.confirmations = new Confirmations(server, this::isAppending, divergence);
+        this.divergence = divergence;
         this.installing = installing;
         this.responder = responder;
         this.forgottenAfter = forgottenAfter;
@@ -153,8 +159,8 @@ final class SerializedAppends {
     ///     pending appends when it installs a snapshot or closes a group, and never responds to
     ///     them
     /// @param stored is called when more of a group's log is on disk; must not block
+    /// @param beforeVote is called before a request that may store a term or a vote
     /// @param syncVote makes a group's term and vote durable, so that no event loop has to
-    /// @param diverged see [Confirmations]
     static RaftServer before(
             RaftServer server,
             ElectionGuard elections,
@@ -162,8 +168,9 @@ final class SerializedAppends {
             Responder responder,
             Duration forgottenAfter,
             Consumer<RaftGroupId> stored,
+            Consumer<RaftGroupId> beforeVote,
             Consumer<RaftGroupId> syncVote,
-            BiConsumer<RaftGroupId, String> diverged) {
+            Divergence divergence) {
         SerializedAppends turns =
                 new SerializedAppends(
                         server,
@@ -172,8 +179,9 @@ final class SerializedAppends {
                         responder,
                         forgottenAfter,
                         stored,
+                        beforeVote,
                         syncVote,
-                        diverged);
+                        divergence);
         return (RaftServer)
                 Proxy.newProxyInstance(
                         RaftServer.class.getClassLoader(),
@@ -210,14 +218,23 @@ final class SerializedAppends {
         if (!request.hasSnapshotChunk()) {
             return server.installSnapshot(request);
         }
+        if (divergence.isFoundIn(group, request)) {
+            throw new IOException("the follower has committed entries that the snapshot lacks");
+        }
         var machine = (LatticeStateMachine) server.getDivision(group).getStateMachine();
-        return machine.repair()
-                .receive(
-                        request,
-                        checked ->
-                                checked.getSnapshotChunk().getDone()
-                                        ? complete(group, checked)
-                                        : server.installSnapshot(checked));
+        InstallSnapshotReplyProto reply =
+                machine.repair()
+                        .receive(
+                                request,
+                                checked ->
+                                        checked.getSnapshotChunk().getDone()
+                                                ? complete(group, checked)
+                                                : server.installSnapshot(checked));
+        SnapshotChunkProto chunk = request.getSnapshotChunk();
+        if (chunk.getDone() && reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            machine.history().adopt(request, chunk.getTermIndex().getIndex());
+        }
+        return reply;
     }
 
     private InstallSnapshotReplyProto complete(
@@ -340,6 +357,7 @@ final class SerializedAppends {
         Lock slow = term.changes.readLock();
         slow.lock();
         try {
+            beforeVote.accept(group);
             T response = request.get();
             syncVote.accept(group);
             term.stored = current;

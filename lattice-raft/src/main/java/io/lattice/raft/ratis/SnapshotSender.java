@@ -234,6 +234,9 @@ final class SnapshotSender extends ClientCall.Listener<InstallSnapshotReplyProto
                                         server.getMemberId(), appender.getFollowerId()))
                         .setLeaderTerm(term)
                         .setSnapshotChunk(chunk);
+        if (sent == 0 || chunk.getDone()) {
+            request.setUnknownFields(machine().history().toField());
+        }
         if (chunk.getDone()) {
             request.setLastRaftConfigurationLogEntryProto(
                     machine().configuration().forSnapshot(server.getRaftLog(), last.getIndex()));

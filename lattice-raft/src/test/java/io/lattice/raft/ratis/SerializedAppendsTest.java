@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.lattice.statemachine.raft.TermHistory;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -64,7 +65,9 @@ class SerializedAppendsTest {
                     Duration.ofMinutes(1),
                     stored::add,
                     _ -> {},
-                    (_, evidence) -> fail(evidence));
+                    _ -> {},
+                    new Divergence(
+ server(), _ -> new TermHistory(), (_, evidence) -> fail(evidence)));
 
     /// The first request of a term is handled on a thread of its own.
     @BeforeEach

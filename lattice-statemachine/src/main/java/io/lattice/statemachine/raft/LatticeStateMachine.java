@@ -1,6 +1,7 @@
 package io.lattice.statemachine.raft;
 
 import com.google.common.base.Throwables;
+import com.google.protobuf.ByteString;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.statemachine.apply.LogPosition;
@@ -15,6 +16,7 @@ import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.DiskRoom;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.HeldDirectory;
 import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.txn.Outcome;
@@ -79,6 +81,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private final ApplyListener listener;
     private final WatchHub watches = new WatchHub();
     private final AppliedEntries cached = new AppliedEntries();
+    private final TermHistory history = new TermHistory();
     private final Checkpointer checkpointer;
     private final StoreDamage damage;
     private final StoreVerifier verifier;
@@ -298,7 +301,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
         requireNoGap();
         storage.receiver().discardOvertaken(appliedIndex());
         dropOutrunLog(current);
-        committed = CommitMark.open(storage.commitMark(), Math.max(log.last(), appliedIndex()));
+        long lastIndex = Math.max(log.last(), appliedIndex());
+        committed = CommitMark.open(storage.commitMark(), lastIndex);
+        history.open(current, lastIndex);
+        history.applied(getLastAppliedTermIndex().getTerm(), appliedIndex(), null);
     }
 
     /// Opens the store. If damage prevents that and can be repaired, the member runs without a store.
@@ -346,8 +352,17 @@ public final class LatticeStateMachine extends BaseStateMachine {
         return mark == null ? -1 : mark.found();
     }
 
-    private void noteCommitted(LogPosition position) {
+    /// Returns what this member remembers of the entries that it has applied.
+    public TermHistory history() {
+        return history;
+    }
+
+    /// Records a committed entry.
+    ///
+    /// @param proposal the entry's data; null if it has none, or if that is unknown
+    private void noteCommitted(LogPosition position, @Nullable ByteString proposal) {
         delivered = position.index();
+        history.applied(position.term(), position.index(), proposal);
         CommitMark mark = committed;
         if (mark != null) {
             mark.advance(position.index());
@@ -428,7 +443,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         repair.reset();
         resumeAtCheckpoint();
         LogPosition position = store().applied();
-        noteCommitted(position);
+        noteCommitted(position, null);
         LOG.info("installed the snapshot at {}", position);
         listener.snapshotInstalled(position);
 
@@ -438,6 +453,14 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Returns whether a completely received snapshot is still being installed.
     public boolean isInstalling() {
         return installing;
+    }
+
+    /// Checks the [HeldDirectory] of the Raft log. Call it before Ratis may begin a segment, or store a term.
+    public void beforeLogWrite() {
+        Path folder = segments;
+        if (folder != null) {
+            HeldDirectory.beforeWrite(folder);
+        }
     }
 
     /// Returns the configuration that goes with this member's checkpoints. Valid after [#initialize].
@@ -493,6 +516,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction)
             throws IOException {
+        beforeLogWrite();
         if (transaction.getStateMachineContext() instanceof BatchMessage message) {
             // Under Ratis' locks, and so the term in which the entry will stand.
             long term = division().getInfo().getCurrentTerm();
@@ -512,7 +536,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
         try {
             LogEntryProto entry = transaction.getLogEntry();
             LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
-            noteCommitted(position);
+            noteCommitted(position, entry.getStateMachineLogEntry().getLogData());
             if (damage.isStalled()) {
                 releaseCached(entry);
                 return APPLIED;
@@ -544,7 +568,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     public void notifyTermIndexUpdated(long term, long index) {
 
         LogPosition position = new LogPosition(term, index);
-        noteCommitted(position);
+        noteCommitted(position, null);
         if (damage.isStalled()) {
             return;
         }
@@ -655,6 +679,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// fsync, and treats entries as stored only after both this call and the fsync have completed.
     @Override
     public CompletableFuture<Void> flush(long index) {
+        beforeLogWrite();
         try {
             listener.logSyncing(index);
             return CompletableFuture.completedFuture(null);

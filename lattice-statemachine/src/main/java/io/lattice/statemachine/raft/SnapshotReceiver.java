@@ -6,6 +6,7 @@ import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.DiskRoom;
+import io.lattice.statemachine.storage.HeldDirectory;
 import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
@@ -166,6 +167,7 @@ public final class SnapshotReceiver {
             throws IOException {
         lock.lock();
         try {
+            HeldDirectory.beforeWrite(tmp);
             SnapshotChunkProto chunk = request.getSnapshotChunk();
             InstallSnapshotReplyProto reply = ratis.installSnapshot(withoutData(request, false));
             if (reply.getResult() == InstallSnapshotResult.SUCCESS) {

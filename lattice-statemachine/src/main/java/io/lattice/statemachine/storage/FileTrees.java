@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// File system helpers that create, replace and fsync files and folders so that they survive a
-/// power loss, and that delete directory trees. The JDK has no single call for either.
+/// power loss, and that delete directory trees. The JDK has no single call for either. Each change
+/// first checks its [HeldDirectory].
 public final class FileTrees {
     private static final int COPY_BYTES = 64 << 10;
 
@@ -45,6 +46,7 @@ public final class FileTrees {
         if (Files.isDirectory(folder)) {
             return;
         }
+        HeldDirectory.beforeWrite(folder);
         Path parent = folder.toAbsolutePath().getParent();
         if (parent != null) {
             create(parent);
@@ -57,6 +59,7 @@ public final class FileTrees {
 
     /// Writes a file in a folder that is fsynced and published later. A failure names the file.
     public static void write(Path file, byte[] content) throws IOException {
+        HeldDirectory.beforeWrite(file);
         try {
             Files.write(file, content);
         } catch (IOException e) {
@@ -81,6 +84,7 @@ public final class FileTrees {
 
     /// Replaces a file like [#replace(Path, byte[], Path)], by the rest of a stream.
     public static void replace(Path file, InputStream content, Path scratch) throws IOException {
+        HeldDirectory.beforeWrite(file);
         try {
             try (OutputStream out = Files.newOutputStream(scratch)) {
                 // `transferTo` might share the blocks of a file instead of writing new ones.
@@ -100,6 +104,7 @@ public final class FileTrees {
 
     /// Renames an fsynced file over another one in the same folder, atomically and durably.
     public static void moveOver(Path scratch, Path file) throws IOException {
+        HeldDirectory.beforeWrite(file);
         Files.move(
                 scratch, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         sync(file.resolveSibling(""));
@@ -167,6 +172,7 @@ public final class FileTrees {
         if (!exists(root)) {
             return;
         }
+        HeldDirectory.beforeWrite(root);
         List<Path> deepestFirst;
         try (Stream<Path> tree = Files.walk(root)) {
             deepestFirst = tree.sorted(Comparator.reverseOrder()).toList();

@@ -334,6 +334,7 @@ public final class RocksStore implements StoreReader, AutoCloseable {
     /// where the file system allows. The copy is durable when this method returns. Concurrent
     /// writes are safe: the copy ends at some batch boundary.
     public void checkpoint(Path target) {
+        HeldDirectory.beforeWrite(target);
         lifecycle.readLock().lock();
         try {
             requireOpen();

@@ -135,6 +135,7 @@ final class Schema implements AutoCloseable {
                         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                         .setMaxLogFileSize(MAX_LOG_BYTES)
                         .setKeepLogFileNum(KEPT_LOGS)
+                        .setListeners(List.of(BackgroundWrites.CHECK))
                         .setStatsDumpPeriodSec(0)
                         .setStatsPersistPeriodSec(0);
         add(new String(RocksDB.DEFAULT_COLUMN_FAMILY, StandardCharsets.UTF_8), options, null);
