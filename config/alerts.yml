@@ -46,8 +46,8 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.cluster_name }} has {{ $value }} leaders"
           description: >-
-            The nodes form separate clusters that accept different writes, for example because one has started empty
-            without knowing the other members. Do not empty any node. Run `lattice status` to see which nodes belong
+            The nodes form separate clusters that accept different writes, for example because one was restored
+            while the others kept running. Do not empty any node. Run `lattice status` to see which nodes belong
             together, and `lattice recover` on a node for the steps.
           runbook_url: docs/troubleshooting.md#latticeclustersplit
 

@@ -196,13 +196,17 @@ def dead_cluster(release: Release) -> Steps:
 
 @case("ClusterSplit NodeDown", "ClusterDown")
 def split_cluster(release: Release) -> Steps:
-    """A node loses its data, and starts with a configuration that names no other member."""
+    """A node loses its data, and starts without peers and without a backup, on a Raft port that no member calls."""
     config = release.home(VICTIM) / "lattice.toml"
     original = config.read_text()
+    raft_port = release.port + 10 * VICTIM + 1
     yield
-    config.write_text(re.sub(r"(?m)^peers = .*$", "", original))
+    config.write_text(re.sub(r"(?m)^peers = .*$", "", original).replace(f':{raft_port}"', f':{raft_port + 4}"'))
+    variables = release.variables
+    release.variables = {name: value for name, value in variables.items() if not name.startswith("LATTICE_BACKUP_")}
     start_empty(release)
     yield
+    release.variables = variables
     config.write_text(original)
     start_empty(release)
 

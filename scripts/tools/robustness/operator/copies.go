@@ -24,8 +24,13 @@ func (o *Operator) withCopy(sharesBackup bool, options []string, use func(*site.
 	if err != nil {
 		return err
 	}
+	var flags []string
+	if options == nil && sharesBackup {
+		// An empty node would refuse to bootstrap beside the original's backup.
+		flags = []string{"--force-new-cluster"}
+	}
 	return inOrder(
-		func() error { return site.Start(nodes) },
+		func() error { return site.Start(nodes, flags...) },
 		func() error { return use(spare) },
 		func() error { return site.Lose(spare) })
 }

@@ -66,6 +66,7 @@ class ArchitectureTest {
                     "Durability",
                     "GroupHealth",
                     "GroupSettings",
+                    "KnownMembersException",
                     "LeaseRenewer",
                     "NodeSettings",
                     "PeerSchemes",

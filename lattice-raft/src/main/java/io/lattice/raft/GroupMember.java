@@ -13,8 +13,9 @@ import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.LocalNode;
 import io.lattice.raft.leader.Watchdog;
-import io.lattice.raft.log.DivergenceMark;
+import io.lattice.raft.log.StopMark;
 import io.lattice.raft.log.TermFile;
+import io.lattice.raft.member.BootstrapGuard;
 import io.lattice.raft.member.GroupLeaver;
 import io.lattice.raft.member.GroupOpener;
 import io.lattice.raft.member.GroupSettings;
@@ -24,6 +25,7 @@ import io.lattice.raft.peer.GroupSender;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.peer.StrayCalls;
 import io.lattice.raft.ratis.CommitPusher;
 import io.lattice.raft.ratis.CommitTeller;
 import io.lattice.raft.ratis.LogAppenders;
@@ -48,6 +50,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -90,6 +93,7 @@ public final class GroupMember {
     private final AbsentGroup absent;
     private final PeerRequestHandler services;
     private final GroupLog log;
+    private final AtomicBoolean called = new AtomicBoolean();
 
     private volatile GroupSettings group;
     private volatile boolean stopping;
@@ -101,8 +105,10 @@ public final class GroupMember {
 
     /// Reads the group's log, and repairs it if a crash left it partly written.
     ///
+    /// @param guard null for a group that needs none
     /// @throws IOException if a directory can't be used
-    GroupMember(RaftHost.HostContext host, GroupSettings group) throws IOException {
+    GroupMember(RaftHost.HostContext host, GroupSettings group, @Nullable BootstrapGuard guard)
+            throws IOException {
         this.host = host;
         this.group = group;
         NodeSettings settings = host.settings().node();
@@ -125,6 +131,7 @@ public final class GroupMember {
         this.appenders =
                 new LogAppenders(
                         new CommitTeller(groupId.toByteString(), view.raftId(), host.members()),
+                        group.id().equals(settings.clusterId()),
                         host.fatal());
         Proposer proposer =
                 new Proposer(
@@ -230,6 +237,7 @@ public final class GroupMember {
                         calls,
                         tls,
                         electionTimeoutMax,
+                        guard,
                         () -> stopping);
         this.leaving = new GroupLeaver(settings, host.identity(), log.folders(), members);
         this.absent =
@@ -327,7 +335,7 @@ public final class GroupMember {
     /// @return false if this node turned out not to be a member, so that the group has to be opened
     ///     again
     boolean open() throws IOException, InterruptedException {
-        new DivergenceMark(log.folders().log()).requireAbsent(group.name());
+        StopMark.requireNone(log.folders().log(), group.name());
         if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && giveUpIfGone()) {
             return false;
         }
@@ -555,17 +563,34 @@ public final class GroupMember {
 
     /// Ends the process for good, because the leader lacks entries of this member. Does not block.
     void diverged(String evidence) {
-        DivergenceMark mark = new DivergenceMark(log.folders().log());
+        stayStopped(StopMark.DIVERGED, evidence);
+    }
+
+    /// Ends the process for good if the call shows that this node has bootstrapped a second cluster. Does not block.
+    void onStrayCall(StrayCalls.Call call) {
+        if (isRunning()
+                && opening.isContradictedBy(call)
+                && view.voters().current().size() + view.listeners().size() == 1
+                && called.compareAndSet(false, true)) {
+            stayStopped(
+                    StopMark.SECOND_CLUSTER,
+                    "the caller is node %s, with the members %s"
+                            .formatted(call.caller(), call.members()));
+        }
+    }
+
+    private void stayStopped(StopMark mark, String evidence) {
+        Path folder = log.folders().log();
         Thread.ofVirtual()
                 .name("diverged")
                 .start(() -> {
                     IllegalStateException cause = new IllegalStateException(evidence);
                     try {
-                        mark.write(evidence);
+                        mark.write(folder, evidence);
                     } catch (IOException e) {
                         cause.addSuppressed(e);
                     }
-                    host.fatal().accept(mark.explanation(group.name()), cause);
+                    host.fatal().accept(mark.explanation(folder, group.name()), cause);
                 });
     }
 

@@ -11,6 +11,7 @@ import io.lattice.raft.leader.LeaderSpread;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.Watchdog;
 import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.member.BootstrapGuard;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.member.RaftIdentity;
@@ -19,6 +20,7 @@ import io.lattice.raft.peer.PeerRoutes;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.peer.StrayCalls;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RatisServer;
@@ -79,6 +81,8 @@ public final class RaftHost implements AutoCloseable {
 
     private final FurtherServices services = new FurtherServices();
     private final Scrubber scrubber = new Scrubber(this::verifiers);
+    private final StrayCalls strayCalls = new StrayCalls(this::onStrayCall);
+    private volatile @Nullable BootstrapGuard bootstrapGuard;
     private volatile boolean stopping;
     private volatile @Nullable HealthMonitor health;
 
@@ -207,6 +211,22 @@ public final class RaftHost implements AutoCloseable {
                 .filter(GroupMember::isRunning)
                 .map(member -> member.stateMachine().verifier())
                 .toList();
+    }
+
+    /// Keeps this node from bootstrapping its cluster's first group, and from serving one that it has bootstrapped
+    /// alone, against evidence that the cluster exists. Call it before that group is opened.
+    ///
+    /// @param backup see [BootstrapGuard]
+    public void guardBootstrap(Supplier<Optional<String>> backup) {
+        bootstrapGuard = new BootstrapGuard(parts.settings().node(), strayCalls, backup);
+    }
+
+    private @Nullable BootstrapGuard guardOf(GroupSettings group) {
+        return group.id().equals(parts.settings().node().clusterId()) ? bootstrapGuard : null;
+    }
+
+    private void onStrayCall(StrayCalls.Call call) {
+        groups.values().forEach(member -> member.onStrayCall(call));
     }
 
     /// Starts to compare this node's health with that of its peers. Called at most once.
@@ -353,6 +373,11 @@ public final class RaftHost implements AutoCloseable {
         }
 
         @Override
+        public StrayCalls strayCalls() {
+            return strayCalls;
+        }
+
+        @Override
         public PeerServer.Handler services(ByteString id) {
             if (id.size() != Long.BYTES * 2) {
                 return new NodeRequestHandler(
@@ -387,7 +412,7 @@ public final class RaftHost implements AutoCloseable {
         try {
             GroupSettings settings = group;
             while (member == null) {
-                GroupMember opening = new GroupMember(parts, settings);
+                GroupMember opening = new GroupMember(parts, settings, guardOf(settings));
                 member = openOrClose(opening, GroupMember::open);
                 if (member == null) {
                     LOG.info("opening group {} again", group.name());
@@ -411,7 +436,7 @@ public final class RaftHost implements AutoCloseable {
         reserve(group);
         GroupMember member = null;
         try {
-            member = openOrClose(new GroupMember(parts, group), GroupMember::openToLeave);
+            member = openOrClose(new GroupMember(parts, group, null), GroupMember::openToLeave);
             return Optional.ofNullable(member);
         } finally {
             if (member == null) {

@@ -7,6 +7,7 @@ import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.peer.PeerPort;
 import io.lattice.raft.peer.StoredVotes;
+import io.lattice.raft.peer.StrayCalls;
 import io.lattice.raft.ratis.RatisSettings;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,6 +52,7 @@ final class RaftPort {
                         _ -> false,
                         // No group is open, so no vote is ever stored.
                         new StoredVotes(_ -> node.walDirectory(), LOG::error),
+                        new StrayCalls(_ -> {}),
                         _ -> handler,
                         further)
                 .customize(

@@ -47,7 +47,8 @@ class OlderMajorityTest {
         nodes.close();
         nodes.start(addresses.subList(0, 2));
         // With a lower term, the pair's leader would step down when the third member returns.
-        while (nodes.awaitLeader().handle().view().division().getInfo().getCurrentTerm() < lostTerm) {
+        while (nodes.awaitLeader().handle().view().division().getInfo().getCurrentTerm()
+                < lostTerm) {
             nodes.leadWithout(nodes.awaitLeader().settings().nodeId());
         }
         nodes.awaitLeader().fill(10);

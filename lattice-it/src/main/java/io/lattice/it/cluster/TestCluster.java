@@ -161,6 +161,16 @@ public final class TestCluster implements AutoCloseable {
 
     /// Starts the node and returns at once.
     public void startNode(int index) {
+        startNode(index, List.of());
+    }
+
+    /// Starts a node without data as a new cluster, even if its backup location has a backup.
+    public void startAnew(int index) {
+        startNode(index, List.of("--force-new-cluster"));
+        awaitReady(index);
+    }
+
+    private void startNode(int index, List<String> options) {
         NodeSpec node = node(index);
         ServerProcess old = processes.get(index);
         if (old != null && old.isAlive()) {
@@ -168,6 +178,7 @@ public final class TestCluster implements AutoCloseable {
         }
         List<String> command = new ArrayList<>(network.prefix(index));
         command.addAll(kind.command(node, layout, wiped[index]));
+        command.addAll(options);
         Map<String, String> environment = kind.environment(node);
         processes.set(
                 index,

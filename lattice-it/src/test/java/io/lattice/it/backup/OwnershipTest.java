@@ -50,6 +50,15 @@ class OwnershipTest {
         }
     }
 
+    /// Starts an empty cluster on purpose, although the folder has a backup.
+    private static BackedUpNode startAnew(String name, Path folder) {
+        LatticeKind kind = new LatticeKind(BackedUpNode.sections(folder, ""));
+        TestCluster cluster =
+                CLUSTERS.prepare(TestCluster.Plan.plain(kind, 1, CLUSTERS.directory(name)));
+        cluster.startAnew(0);
+        return new BackedUpNode(cluster);
+    }
+
     @Test
     void neitherACopyNorAnEmptyClusterWritesUnasked() throws IOException {
         Path folder = CLUSTERS.directory("copied-backup");
@@ -71,7 +80,7 @@ class OwnershipTest {
         drill.run("tenant", "erase", "acme", "--yes").orThrow();
         assertThat(drill.run("backup", "now").err()).contains("was still running");
         drill.cluster().takeAllDown();
-        BackedUpNode empty = start(CLUSTERS, "empty", BackedUpNode.sections(folder, ""));
+        BackedUpNode empty = startAnew("empty", folder);
         empty.put("acme", "k", "one");
         empty.put("acme", "k", "two");
         assertThat(empty.run("backup", "now").err())
@@ -260,7 +269,7 @@ class OwnershipTest {
         original.put("acme", "k", "saved");
         original.run("backup", "now").orThrow();
         original.cluster().takeAllDown();
-        BackedUpNode urgent = start(CLUSTERS, "urgent", BackedUpNode.sections(folder, ""));
+        BackedUpNode urgent = startAnew("urgent", folder);
 
         urgent.run("backup", "restore", "--from", folder, "--tenant=acme", "--into=acme").orThrow();
 

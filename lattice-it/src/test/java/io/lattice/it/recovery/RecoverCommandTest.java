@@ -266,7 +266,7 @@ class RecoverCommandTest {
         awaitServed("newest");
 
         lose(0);
-        cluster.startAll();
+        cluster.startAnew(0);
         assertThat(advice(0, "--keep n1 ", TAKE_OVER).getChoices(0).getLosses(0))
                 .contains("of tenant acme", ", which the backup has");
         RecoveryAdvice advice = advice(0, RESTORE);
@@ -280,8 +280,9 @@ class RecoverCommandTest {
         start("empty-majority", 3, 3);
         cluster.takeDown(2);
         lose(0, 1);
-        IntStream.of(0, 1).forEach(cluster::startNode);
-        IntStream.of(0, 1).forEach(cluster::awaitReady);
+        cluster.startAnew(0);
+        cluster.startNode(1);
+        cluster.awaitReady(1);
 
         RecoveryAdvice advice = advice(0, RESTORE);
         assertThat(advice.getChoices(0).getCondition()).contains("the data of n3 is lost");

@@ -215,7 +215,7 @@ class ClusterLivesTest {
 
         nodes.takeAllDown();
         nodes.wipe(0);
-        nodes.startNode(0);
+        nodes.startAnew(0);
         nodes.startNode(1);
 
         awaitLog(grown, 1, "keeps using its copy");

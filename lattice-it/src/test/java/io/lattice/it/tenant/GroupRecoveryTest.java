@@ -323,8 +323,7 @@ class GroupRecoveryTest {
     private void emptyFirstGroup() {
         cluster.takeDown(0);
         cluster.wipe(0);
-        cluster.startNode(0);
-        cluster.awaitReady(0);
+        cluster.startAnew(0);
         awaitStatus("--from-node n2");
         lattice("catalog rebuild --from-node n2 --yes").orThrow();
         awaitStatus("did not start from its backup");

@@ -86,7 +86,7 @@ class SavedAccessTest {
                         : "tenant set default --identity=operator");
         List<String> expected = List.of("", DENIED, closed ? DENIED : "");
 
-        cluster.startAll();
+        cluster.startAnew(0);
 
         assertThat(List.of(operator.get(0), customer.get(0), stranger.get(0))).isEqualTo(expected);
         awaitStoredAccess();

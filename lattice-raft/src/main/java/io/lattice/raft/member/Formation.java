@@ -27,6 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -132,7 +133,9 @@ public final class Formation {
     }
 
     /// Blocks until it is clear whether this node founds a log or joins an existing one.
-    Entry entry() throws InterruptedException {
+    ///
+    /// @param guard weighs the evidence against a bootstrap that the configured members do not have; null if there is none
+    Entry entry(@Nullable BootstrapGuard guard) throws InterruptedException {
         while (!stopping.getAsBoolean()) {
             // Read the settings once per round: the founders must be the nodes that were probed.
             GroupSettings wanted = group.get();
@@ -141,8 +144,11 @@ public final class Formation {
             Map<String, ProbeReply> formed = new TreeMap<>();
             List<String> inDoubt = inDoubt(others, wanted, formed);
             boolean isWanted = ConfiguredPeers.of(wanted).address(settings.nodeId()).isPresent();
+            boolean listens = wanted.listens(settings.nodeId());
+            boolean founds = !listens && !wanted.existing();
+            boolean allowed = guard == null || !founds || guard.allows(wanted);
             agreed.accept(
-                    isWanted && inDoubt.isEmpty() && !wanted.existing()
+                    isWanted && allowed && inDoubt.isEmpty() && !wanted.existing()
                             ? wanted.voters()
                             : List.of());
             Map<String, ProbeReply> replies = probe(others, wanted);
@@ -151,8 +157,6 @@ public final class Formation {
                     formed.put(node, reply);
                 }
             });
-            boolean listens = wanted.listens(settings.nodeId());
-            boolean founds = !listens && !wanted.existing();
             // Check this first: another log may have been founded concurrently, and a log that
             // lists this node as a founder depends on it.
             Optional<ProbeReply> founded =
@@ -185,6 +189,7 @@ public final class Formation {
             if (isWanted
                     && formed.isEmpty()
                     && founds
+                    && allowed
                     && inDoubt.isEmpty()
                     && areEnough(wanted, others, replies.keySet())) {
                 List<String> founders = identities(wanted, replies);
@@ -199,6 +204,11 @@ public final class Formation {
                 report(
                         "waiting to bootstrap group %s: %s were configured as its members earlier, and have not confirmed that they hold no data of it. Start them, or restart this node to bootstrap the group without them."
                                 .formatted(wanted.name(), inDoubt));
+            } else if (guard != null && !allowed && formed.isEmpty()) {
+                report(
+                        "waiting to bootstrap group %s: %s"
+                                .formatted(
+                                        wanted.name(), guard.obstacle(wanted, silent.isEmpty())));
             } else {
                 report(
                         "waiting for %s to bootstrap group %s; answered so far: %s%s"

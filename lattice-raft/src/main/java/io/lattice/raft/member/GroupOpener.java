@@ -7,6 +7,7 @@ import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.GroupSender;
 import io.lattice.raft.peer.PeerClients;
 import io.lattice.raft.peer.PeerTls;
+import io.lattice.raft.peer.StrayCalls;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.statemachine.backup.RestoredState;
@@ -46,6 +47,12 @@ public final class GroupOpener {
 
     private final Origin origin;
 
+    /// Null if the group begins with a restored state, which an operator has chosen.
+    private final @Nullable BootstrapGuard guard;
+
+    /// Whether this process has let the guard decide about a bootstrap.
+    private volatile boolean guarded;
+
     /// Whether the group was handed to Ratis, which may then have its files open or be about to
     /// open them.
     private volatile boolean given;
@@ -60,6 +67,7 @@ public final class GroupOpener {
     /// @param tls the TLS settings for connections to the other nodes; null for plain text
     /// @param electionTimeoutMax the maximum election timeout, which reflects the latency between
     ///     the nodes
+    /// @param guard null for a group that needs none
     /// @throws IOException if the state restored from a snapshot cannot be read
     public GroupOpener(
             NodeSettings settings,
@@ -69,6 +77,7 @@ public final class GroupOpener {
             RatisCalls calls,
             @Nullable PeerTls tls,
             Duration electionTimeoutMax,
+            @Nullable BootstrapGuard guard,
             BooleanSupplier stopping)
             throws IOException {
         this.settings = settings;
@@ -81,6 +90,7 @@ public final class GroupOpener {
         this.stopping = stopping;
         this.restored = group.get().restoredState(settings);
         this.origin = new Origin(restored.origin());
+        this.guard = origin.isRestored() ? null : guard;
         restored.addChecksums();
     }
 
@@ -255,12 +265,25 @@ public final class GroupOpener {
         List<String> alone = List.of(self());
         // The node may be the sole founder only according to its records. The other members are
         // then configured for an existing group, and join.
-        if (isAlone() || identity.founders().of(group.get().id()).equals(alone)) {
+        if ((isAlone() && guard == null)
+                || identity.founders().of(group.get().id()).equals(alone)) {
             return new Formation.Entry(alone, origin.publicId(group.get().id(), alone, List.of()));
         }
         try (PeerClients configured = configuredClients()) {
-            return formation(configured).entry();
+            guarded = guard != null;
+            return formation(configured).entry(guard);
         }
+    }
+
+    /// Returns whether a call shows that this node has bootstrapped the group alone although its cluster existed. A call
+    /// of another group may come from a cluster that had another name. It counts only during the first run, because a
+    /// forced recovery also leaves other groups calling. Thread-safe.
+    public boolean isContradictedBy(StrayCalls.Call call) {
+        GroupSettings current = group.get();
+        return guard != null
+                && call.member().equals(settings.nodeId())
+                && (call.group().equals(current.id()) || (guarded && current.fixed()))
+                && identity.founders().of(current.id()).equals(List.of(self()));
     }
 
     /// Waits for a condition that only a leader can bring about, and periodically asks whether this

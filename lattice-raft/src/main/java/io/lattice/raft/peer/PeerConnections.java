@@ -35,6 +35,7 @@ final class PeerConnections implements ProtocolNegotiator {
 
     private final ProtocolNegotiator grpc;
     private final boolean secured;
+    private final Runnable accepted;
     private final Function<@Nullable SSLSession, PeerHttp> http;
     private final FailedHandshakes failedHandshakes = new FailedHandshakes("peer");
 
@@ -42,7 +43,12 @@ final class PeerConnections implements ProtocolNegotiator {
     ///
     /// @param tls the server's TLS context; null for plain text
     /// @param http creates the handler of an HTTP/1 connection
-    PeerConnections(@Nullable SslContext tls, Function<@Nullable SSLSession, PeerHttp> http) {
+    /// @param accepted runs for each connection, before its handshake
+    PeerConnections(
+            @Nullable SslContext tls,
+            Function<@Nullable SSLSession, PeerHttp> http,
+            Runnable accepted) {
+        this.accepted = accepted;
         this.http = http;
         this.secured = tls != null;
         this.grpc =
@@ -58,6 +64,7 @@ final class PeerConnections implements ProtocolNegotiator {
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
+        accepted.run();
         return new Entrance(grpc.newHandler(http2));
     }
 

@@ -14,7 +14,9 @@ import io.lattice.proto.peer.RelayGrpc;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -47,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 /// - A client's certificate is refused, whatever its usage ([PeerTls.Callers]).
 /// - A Ratis request that is addressed to another Raft identity ([RaftId]) is refused. Ratis checks
 ///   only the network address. A node that has lost its disk has a new identity at the old address,
-///   and its responses would count for the old identity.
+///   and its responses would count for the old identity. Such a request is recorded in [StrayCalls].
 /// - A Ratis request for a group that is not open on this node, or not open yet, is refused. Ratis
 ///   would not respond to a heartbeat for such a group.
 /// - A vote, or a response in a new term, is sent only after the term and vote are durable on disk
@@ -66,6 +68,7 @@ final class PeerGuard implements ServerInterceptor {
     private final PeerTls.Callers callers;
     private final Predicate<UUID> isOpen;
     private final StoredVotes votes;
+    private final StrayCalls strays;
 
     /// Creates the guard of one node.
     ///
@@ -77,7 +80,9 @@ final class PeerGuard implements ServerInterceptor {
             boolean serversOnly,
             PeerTls.Callers callers,
             Predicate<UUID> isOpen,
-            StoredVotes votes) {
+            StoredVotes votes,
+            StrayCalls strays) {
+        this.strays = strays;
         this.self = RaftPeerId.valueOf(raftId).toByteString();
         this.serversOnly = serversOnly;
         this.callers = callers;
@@ -151,12 +156,40 @@ final class PeerGuard implements ServerInterceptor {
         };
     }
 
-    private @Nullable Status refusal(RaftRpcRequestProto address) {
+    StrayCalls strays() {
+        return strays;
+    }
+
+    private static String nodeOf(ByteString raftId) {
+        return RaftId.parse(raftId.toStringUtf8()).node();
+    }
+
+    /// Returns the members that a leader names in its request, with their Raft addresses.
+    private static Map<String, String> membersIn(Object request) {
+        Map<String, String> members = new TreeMap<>();
+        if (request instanceof AppendEntriesRequestProto append) {
+            append.getCommitInfosList()
+                    .forEach(info ->
+                            members.put(
+                                    nodeOf(info.getServer().getId()),
+                                    info.getServer().getAddress()));
+        }
+        return members;
+    }
+
+    private @Nullable Status refusal(RaftRpcRequestProto address, Object request) {
+        UUID group = ProtoUtils.toRaftGroupId(address.getRaftGroupId()).getUuid();
         if (!address.getReplyId().equals(self)) {
+            strays.note(
+                    new StrayCalls.Call(
+                            nodeOf(address.getRequestorId()),
+                            nodeOf(address.getReplyId()),
+                            group,
+                            membersIn(request),
+                            System.nanoTime()));
             return Status.FAILED_PRECONDITION.withDescription(
                     "lattice: the request is addressed to the member that this node was before its data was replaced");
         }
-        UUID group = ProtoUtils.toRaftGroupId(address.getRaftGroupId()).getUuid();
         return isOpen.test(group)
                 ? null
                 : Status.UNAVAILABLE.withDescription(
@@ -190,7 +223,7 @@ final class PeerGuard implements ServerInterceptor {
             if (refused) {
                 return;
             }
-            Status refusal = address == null ? null : refusal(address);
+            Status refusal = address == null ? null : refusal(address, message);
             if (refusal != null) {
                 refused = true;
                 call.close(refusal, new Metadata());

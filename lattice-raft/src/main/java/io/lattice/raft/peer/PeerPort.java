@@ -61,6 +61,7 @@ public record PeerPort(
             @Nullable PeerTls tls,
             Predicate<UUID> isOpen,
             StoredVotes votes,
+            StrayCalls strays,
             Function<ByteString, PeerServer.Handler> groups,
             PeerRoutes services) {
         this(
@@ -71,7 +72,8 @@ public record PeerPort(
                         tls != null && tls.port() != null && tls.serversOnly(),
                         tls == null ? PeerTls.Callers.ANY : tls.callers(),
                         isOpen,
-                        votes),
+                        votes,
+                        strays),
                 groups,
                 services);
     }
@@ -88,7 +90,10 @@ public record PeerPort(
         moreBinds.forEach(builder::addListenAddress);
         new CountedListeners(count).installOnSharedLoops(builder);
         return builder.protocolNegotiator(
-                        new PeerConnections(tls, session -> new PeerHttp(guard, services, session)))
+                        new PeerConnections(
+                                tls,
+                                session -> new PeerHttp(guard, services, session),
+                                guard.strays()::noteConnection))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveTime(PING_PAUSE_SECONDS_MIN, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)

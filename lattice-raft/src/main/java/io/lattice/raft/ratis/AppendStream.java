@@ -49,6 +49,7 @@ final class AppendStream {
                     ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto>, IOException>
             calls;
     private final Timekeeper latency;
+    private final boolean insistent;
     private final BiConsumer<Long, AppendEntriesReplyProto> responses;
     private final Runnable broken;
 
@@ -72,6 +73,7 @@ final class AppendStream {
     /// Creates a stream, which is opened by the first request.
     ///
     /// @param latency measures the time from each request to its response
+    /// @param insistent whether the pauses stay short
     /// @param responses receives the first index of a request and its response; must not block
     /// @param broken is called when [#poll] has a failure to report; must not block
     AppendStream(
@@ -80,10 +82,12 @@ final class AppendStream {
                             IOException>
                     calls,
             Timekeeper latency,
+            boolean insistent,
             BiConsumer<Long, AppendEntriesReplyProto> responses,
             Runnable broken) {
         this.calls = calls;
         this.latency = latency;
+        this.insistent = insistent;
         this.responses = responses;
         this.broken = broken;
     }
@@ -138,7 +142,9 @@ final class AppendStream {
                 System.nanoTime()
                         + (inARow == 1
                                 ? FIRST_PAUSE_NANOS
-                                : inARow <= SHORT_PAUSES ? SHORT_PAUSE_NANOS : LONG_PAUSE_NANOS);
+                                : insistent || inARow <= SHORT_PAUSES
+                                        ? SHORT_PAUSE_NANOS
+                                        : LONG_PAUSE_NANOS);
     }
 
     /// Returns how long nothing may be sent; 0 if there is no pause.

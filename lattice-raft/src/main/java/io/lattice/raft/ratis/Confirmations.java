@@ -46,10 +46,7 @@ final class Confirmations {
     /// Creates the wrapper for one Ratis server.
     ///
     /// @param appending whether a group has a request with entries in flight
-    Confirmations(
-            RaftServer server,
-            Predicate<RaftGroupId> appending,
-            Divergence divergence) {
+    Confirmations(RaftServer server, Predicate<RaftGroupId> appending, Divergence divergence) {
         this.divergence = divergence;
         this.server = server;
         this.appending = appending;

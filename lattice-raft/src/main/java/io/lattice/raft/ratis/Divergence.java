@@ -53,7 +53,8 @@ record Divergence(
         RaftLog log = server.getDivision(group).getRaftLog();
         long committed = log.getLastCommittedIndex();
         TermIndex own = committed < 0 ? null : log.getTermIndex(committed);
-        String evidence = history.contradiction(request, own == null ? 0 : own.getTerm(), committed);
+        String evidence =
+                history.contradiction(request, own == null ? 0 : own.getTerm(), committed);
         if (evidence == null) {
             TermIndexProto last = request.getSnapshotChunk().getTermIndex();
             evidence = history.contradiction(last.getTerm(), last.getIndex());

@@ -22,6 +22,7 @@ public final class LogAppenders {
     private final Map<String, PushingAppender> newest = new ConcurrentHashMap<>();
 
     private final CommitTeller teller;
+    private final boolean insistent;
     private final BiConsumer<String, Throwable> fatal;
 
     /// Runs whenever a follower may have stored more entries.
@@ -30,8 +31,12 @@ public final class LogAppenders {
     /// Creates an empty set of appenders.
     ///
     /// @param teller sends commit notifications to the followers
+    /// @param insistent whether heartbeats to a dead follower never slow down. A node that has lost its data listens for
+    ///     those of the first group before it bootstraps
     /// @param fatal ends the process
-    public LogAppenders(CommitTeller teller, BiConsumer<String, Throwable> fatal) {
+    public LogAppenders(
+            CommitTeller teller, boolean insistent, BiConsumer<String, Throwable> fatal) {
+        this.insistent = insistent;
         this.fatal = fatal;
         this.teller = teller;
     }
@@ -82,7 +87,8 @@ public final class LogAppenders {
     /// Creates the appender for a follower and remembers it.
     PushingAppender add(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
         PushingAppender appender =
-                new PushingAppender(server, state, follower, teller, () -> stored.run(), fatal);
+                new PushingAppender(
+                        server, state, follower, teller, insistent, () -> stored.run(), fatal);
         String raftId = follower.getId().toString();
         newest.put(raftId, appender);
         return appender;

@@ -121,6 +121,7 @@ final class PushingAppender extends LogAppenderBase {
 
     /// Called under the server's lock.
     ///
+    /// @param insistent whether heartbeats to a dead follower never slow down
     /// @param stored is called whenever the follower may have stored more; must not block
     /// @param fatal ends the process if the log is damaged, so that another member serves the follower
     PushingAppender(
@@ -128,6 +129,7 @@ final class PushingAppender extends LogAppenderBase {
             LeaderState state,
             FollowerInfo info,
             CommitTeller teller,
+            boolean insistent,
             Runnable stored,
             BiConsumer<String, Throwable> fatal) {
         super(server, state, info);
@@ -142,12 +144,14 @@ final class PushingAppender extends LogAppenderBase {
                 new AppendStream(
                         channels::heartbeats,
                         metrics.getGrpcLogAppenderLatencyTimer(follower, true),
+                        insistent,
                         this::onResponse,
                         this::wake);
         this.entries =
                 new AppendStream(
                         channels::entries,
                         metrics.getGrpcLogAppenderLatencyTimer(follower, false),
+                        /* insistent= */ false,
                         this::onResponse,
                         this::wake);
         this.snapshots = new SnapshotTransfers(this, server.getInfo().getCurrentTerm(), channels);

@@ -9,6 +9,7 @@ import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.peer.StoredVotes;
+import io.lattice.raft.peer.StrayCalls;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -99,6 +100,9 @@ public final class RatisServer {
 
         /// Returns the registry of the further services on the Raft port.
         PeerRoutes furtherServices();
+
+        /// Returns the record of the requests that are addressed to another Raft identity.
+        StrayCalls strayCalls();
     }
 
     /// Builds the server without starting it.
@@ -148,6 +152,7 @@ public final class RatisServer {
                         tls,
                         groups::isOpen,
                         votes,
+                        groups.strayCalls(),
                         groups::services,
                         groups.furtherServices()));
         RaftProperties properties = RatisProperties.of(settings, walDirectory);

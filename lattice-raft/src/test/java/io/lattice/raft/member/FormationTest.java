@@ -61,7 +61,7 @@ class FormationTest {
                         stopping::get);
         return CompletableFuture.supplyAsync(() -> {
             try {
-                return Optional.of(formation.entry().founders()).filter(all -> !all.isEmpty());
+                return Optional.of(formation.entry(null).founders()).filter(all -> !all.isEmpty());
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }

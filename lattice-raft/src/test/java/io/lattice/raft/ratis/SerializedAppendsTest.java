@@ -67,7 +67,7 @@ class SerializedAppendsTest {
                     _ -> {},
                     _ -> {},
                     new Divergence(
- server(), _ -> new TermHistory(), (_, evidence) -> fail(evidence)));
+                            server(), _ -> new TermHistory(), (_, evidence) -> fail(evidence)));
 
     /// The first request of a term is handled on a thread of its own.
     @BeforeEach

@@ -138,6 +138,19 @@ public final class AgreedManifest implements ManifestSource {
         }
     }
 
+    /// Records the members through which a node without data rejoins its cluster. They count instead of the configured
+    /// ones, until the node has caught up.
+    ///
+    /// @param addresses the Raft addresses by node id
+    public static void recordVoters(Path dataDirectory, Map<String, String> addresses)
+            throws IOException {
+        List<Manifest.Replica> voters =
+                addresses.entrySet().stream()
+                        .map(member -> new Manifest.Replica(member.getKey(), member.getValue()))
+                        .toList();
+        beginLog(dataDirectory, new Manifest.Group(voters), true);
+    }
+
     /// Warns if the configuration names only this node although the cluster has more members. A
     /// node that loses its data has only the configuration to go by.
     private static void warnOfLoneNode(Manifest configured, Manifest.Group members) {
@@ -146,7 +159,7 @@ public final class AgreedManifest implements ManifestSource {
                 && alone.voters().size() == 1
                 && members.voters().size() + members.listeners().size() > 1) {
             LOG.warn(
-                    "cluster.peers lists no other node, so this node would create a separate cluster if it lost its data. List all members in cluster.peers, or with their URLs in --initial-cluster: {}.",
+                    "cluster.peers lists no other node, so this node could not find the others if it lost its data while they are down. List all members in cluster.peers, or with their URLs in --initial-cluster: {}.",
                     members.members().stream()
                             .map(node -> node.nodeId() + "=" + node.raftAddress())
                             .collect(Collectors.joining(",")));

@@ -7,6 +7,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
+import io.lattice.raft.member.KnownMembersException;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.catalog.AgreedManifest;
 import java.io.IOException;
@@ -312,7 +313,7 @@ final class HostedGroups {
             return;
         }
         failed.add(name);
-        if (closed) {
+        if (closed || failure instanceof KnownMembersException) {
             LOG.debug("group {} was being opened when the node stopped", name, failure);
         } else {
             LOG.error(

@@ -79,7 +79,7 @@ public record JoinSettings(boolean etcd, String scheme) {
         }
         return members.size() < 2
                 ? ""
-                : ". This node's settings name no other member, so it would create a separate cluster if it started without data. Before you empty it, set "
+                : ". This node's settings name no other member, so without data it finds its cluster only while that has a leader. Before you empty it, set "
                         + of(config, etcd).text(members);
     }
 }

@@ -4,7 +4,9 @@ import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.member.KnownMembersException;
 import io.lattice.server.backup.shipping.BackupShipper;
+import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.EtcdLog;
@@ -56,6 +58,18 @@ public final class LatticeNode {
     }
 
     private static LatticeNode start(
+            LatticeConfig config, ClientSockets sockets, Function<Pool, ResponseMemory> answers)
+            throws IOException, InterruptedException {
+        try {
+            return startOnce(config, sockets, answers);
+        } catch (KnownMembersException e) {
+            LOG.warn("{}: rejoining it. No action is needed.", e.getMessage());
+            AgreedManifest.recordVoters(config.paths().dataDir(), e.members());
+            return startOnce(config, sockets, answers);
+        }
+    }
+
+    private static LatticeNode startOnce(
             LatticeConfig config, ClientSockets sockets, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
         try (Rollback rollback = new Rollback()) {

@@ -175,6 +175,7 @@ final class StartSteps {
                                 config.raft().snapshotThresholdEntries(),
                                 config.raft().selfRepair(),
                                 (what, cause) -> ProcessHalt.halt(what, cause, config.paths())));
+        raft.guardBootstrap(() -> EarlierBackup.objection(config, node.manifests().current()));
         if (config.raft().compareHealth()) {
             raft.monitorHealth(config.raft().avoidLeadership());
         }

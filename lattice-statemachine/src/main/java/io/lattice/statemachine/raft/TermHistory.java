@@ -144,8 +144,13 @@ public final class TermHistory {
     private @Nullable String contradiction(Mark theirs) {
         NavigableMap<Long, Mark> own = marks;
         String found = contradiction(last, theirs);
-        found = found == null ? contradiction(valueOf(own.floorEntry(theirs.index())), theirs) : found;
-        return found == null ? contradiction(valueOf(own.higherEntry(theirs.index())), theirs) : found;
+        found =
+                found == null
+                        ? contradiction(valueOf(own.floorEntry(theirs.index())), theirs)
+                        : found;
+        return found == null
+                ? contradiction(valueOf(own.higherEntry(theirs.index())), theirs)
+                : found;
     }
 
     private static @Nullable Mark valueOf(Map.@Nullable Entry<Long, Mark> entry) {
@@ -177,7 +182,8 @@ public final class TermHistory {
     }
 
     private static List<Mark> marksOf(Message request) {
-        List<ByteString> found = request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
+        List<ByteString> found =
+                request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
         return found.isEmpty() ? List.of() : decode(found.getFirst().toByteArray());
     }
 
@@ -185,7 +191,9 @@ public final class TermHistory {
         NavigableMap<Long, Mark> next = new TreeMap<>(marks);
         for (Mark mark : added) {
             next.merge(
-                    mark.index(), mark, (known, _) -> known.checksum() == NO_CHECKSUM ? mark : known);
+                    mark.index(),
+                    mark,
+                    (known, _) -> known.checksum() == NO_CHECKSUM ? mark : known);
         }
         while (next.size() > MARKS_MAX) {
             next.pollFirstEntry();
@@ -217,8 +225,8 @@ public final class TermHistory {
     /// Returns the marks, followed by their checksum.
     private static byte[] encode(List<Mark> all) {
         ByteBuffer bytes = ByteBuffer.allocate(all.size() * MARK_BYTES + Long.BYTES);
-        all.forEach(mark ->
-                bytes.putLong(mark.index()).putLong(mark.term()).putLong(mark.checksum()));
+        all.forEach(
+                mark -> bytes.putLong(mark.index()).putLong(mark.term()).putLong(mark.checksum()));
         return bytes.putLong(checksum(bytes.slice(0, bytes.position()))).array();
     }
 
