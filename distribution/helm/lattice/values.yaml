@@ -112,6 +112,8 @@ recover:
   from: ""
   # See restore.bumpRevision.
   bumpRevision: 1000000000
+  # Recovers even if a CORRUPT alarm says that this pod's data differs from the majority's.
+  allowCorrupt: false
 
 # An existing service account for the members, whose identity may use the backup's bucket.
 serviceAccountName: ""

@@ -77,9 +77,9 @@ volumeMounts:
 - force
 - --from={{ $recover.from }}
 - --config=/etc/lattice/lattice.toml
-{{- with dig "bumpRevision" 1000000000 $recover | int64 }}
-- --bump-revision={{ . }}
-- --mark-compacted
+- --bump-revision={{ dig "bumpRevision" 1000000000 $recover | int64 }}
+{{- if $recover.allowCorrupt }}
+- --allow-corrupt
 {{- end }}
 {{- end -}}
 
@@ -102,10 +102,7 @@ volumeMounts:
 {{- with $restore.at }}
 - {{ print "--at=" . | quote }}
 {{- end }}
-{{- with dig "bumpRevision" 1000000000 $restore | int64 }}
-- --bump-revision={{ . }}
-- --mark-compacted
-{{- end }}
+- --bump-revision={{ dig "bumpRevision" 1000000000 $restore | int64 }}
 {{- range $restore.extraArgs }}
 - {{ quote . }}
 {{- end }}

@@ -63,7 +63,8 @@ func (c *Cluster) Restore(ctx context.Context) (map[string]int64, error) {
 	defer cancel()
 	// A copy costs much less than another restore.
 	restored := lattice.dataDir(c.Nodes[0])
-	arguments := []string{"backup", "restore", "--from", c.BackupDir(), "--data-dir", restored}
+	// The checks compare the restored history with the recorded one, so it must keep its revisions.
+	arguments := []string{"backup", "restore", "--from", c.BackupDir(), "--data-dir", restored, "--bump-revision", "0"}
 	if c.Relays {
 		// All nodes start from one copy, and not all of them are in the second group. Divide creates it again.
 		arguments = append(arguments, "--single-group")

@@ -144,5 +144,6 @@ func (o *Operator) followAndPromote(via *site.Node, source, standby *tenant, gro
 	if err != nil {
 		return err
 	}
-	return o.site.Run(via, "tenant", "promote", standby.name)
+	// The original goes on running.
+	return o.site.Run(via, "tenant", "promote", standby.name, "--force")
 }

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.LoneCluster;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -13,6 +14,15 @@ import java.util.function.IntToLongFunction;
 /// nodes still run a group without a leader. [LoneCluster] does the work.
 public final class ForcedCluster {
     private ForcedCluster() {}
+
+    /// A callback that may refuse the data from which a group would be forced.
+    @FunctionalInterface
+    public interface Inspection {
+        /// Checks the state at the end of the group's log.
+        ///
+        /// @param raftId this node's Raft id in the former cluster
+        void check(ReadView state, String raftId) throws IOException;
+    }
 
     /// A callback that runs once it is certain that the single-voter cluster will be forced.
     @FunctionalInterface
@@ -34,6 +44,7 @@ public final class ForcedCluster {
             List<GroupSettings> groups,
             IntToLongFunction bumps,
             boolean repeated,
+            Inspection inspection,
             Preparation preparation)
             throws IOException, InterruptedException {
         return new LoneCluster(
@@ -41,6 +52,11 @@ public final class ForcedCluster {
                         groups,
                         settings.tls(),
                         settings.ratis().electionTimeoutMax())
-                .make(StoreOptions.defaults(), bumps, repeated, preparation::run);
+                .make(
+                        StoreOptions.defaults(),
+                        bumps,
+                        repeated,
+                        inspection::check,
+                        preparation::run);
     }
 }

@@ -73,7 +73,8 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                     "LatticeMemberCorrupt",
                     "Tenant %s has the alarm CORRUPT, because a member's data differs from the others'. Its writes are refused."
                             .formatted(tenant.getName()),
-                    "Run `etcdctl alarm list` to find the member, and replace its data before you disarm the alarm. See LatticeMemberCorrupt in docs/troubleshooting.md.");
+                    "Run `etcdctl alarm list` to find the member's id. If `etcdctl member list` shows it, replace that member's data before you disarm the alarm. After a forced recovery that member no longer exists: check the tenant's data, and run `lattice tenant disarm %s --corrupt`. See LatticeMemberCorrupt in docs/troubleshooting.md."
+                            .formatted(tenant.getName()));
         }
         if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
             findings.problem(

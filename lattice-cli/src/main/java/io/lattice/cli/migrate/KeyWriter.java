@@ -90,20 +90,16 @@ final class KeyWriter {
     /// Claims the target cluster by writing the marker, and returns a writer for it.
     ///
     /// @param origin identifies the source cluster
-    /// @param overwrite whether to proceed regardless of the target's contents
-    /// @throws IOException if the target holds keys that no migration from this source has written
-    static KeyWriter open(EtcdClient cluster, String origin, boolean overwrite)
+    static KeyWriter open(EtcdClient cluster, String origin)
             throws IOException, InterruptedException {
-        if (!overwrite) {
-            requireOwn(cluster, origin);
-        }
         KeyWriter writer = new KeyWriter(cluster, origin + " " + UUID.randomUUID());
         PutRequest mark = PutRequest.newBuilder().setKey(MARK).setValue(writer.mark(0)).build();
         writer.revision = cluster.kv(kv -> kv.put(mark)).getHeader().getRevision();
         return writer;
     }
 
-    private static void requireOwn(EtcdClient cluster, String origin)
+    /// Checks that the target holds no keys but those that a migration from this source has written.
+    static void requireOwn(EtcdClient cluster, String origin)
             throws IOException, InterruptedException {
         RangeResponse marked = cluster.range(RangeRequest.newBuilder().setKey(MARK));
         long since = 0;

@@ -1,5 +1,7 @@
 package io.lattice.cli.migrate;
 
+import com.google.common.math.LongMath;
+import io.lattice.proto.etcdserverpb.ResponseHeader;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.lattice.cli.client.ClusterAddress;
@@ -65,13 +67,25 @@ public final class Migration implements AutoCloseable {
     ///     written; such keys are lost
     /// @param once whether to return after catching up with the revision that the source had at the
     ///     end of the initial copy
+    /// @param bump how far above the source's revision the target begins; 0 leaves its revision as it is
     /// @throws IOException if a cluster rejects a request or does not respond for a long time, or
     ///     if other clients write to the target
-    public void run(boolean overwrite, boolean once) throws IOException, InterruptedException {
-        long id = from.range(all().setCountOnly(true)).getHeader().getClusterId();
+    public void run(boolean overwrite, boolean once, long bump)
+            throws IOException, InterruptedException {
+        ResponseHeader source = from.range(all().setCountOnly(true)).getHeader();
         // The id alone is ambiguous: small clusters started with the same options share it.
-        String origin = "cluster %x at %s".formatted(id, endpoints);
-        KeyWriter writer = KeyWriter.open(to, origin, overwrite);
+        String origin = "cluster %x at %s".formatted(source.getClusterId(), endpoints);
+        TargetRevision revision = new TargetRevision(to);
+        if (bump > 0) {
+            revision.raiseIfUnused(LongMath.saturatedAdd(source.getRevision(), bump));
+        }
+        if (!overwrite) {
+            KeyWriter.requireOwn(to, origin);
+        }
+        if (bump > 0) {
+            revision.requireAbove(source.getRevision());
+        }
+        KeyWriter writer = KeyWriter.open(to, origin);
         requireTwoClusters(writer);
         out.println("not copied: the keys' revisions, versions and history, and users and roles");
         boolean done = false;

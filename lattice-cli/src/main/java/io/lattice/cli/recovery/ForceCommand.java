@@ -49,6 +49,12 @@ public final class ForceCommand implements Callable<Integer> {
                     "For an orchestrator, which runs this on every node before each start: force only that node, and let the others move their data aside once it leads. It changes only data of the cluster with that id.")
     private @Nullable String from;
 
+    @Option(
+            names = "--allow-corrupt",
+            description =
+                    "Force this node although a CORRUPT alarm says that its data differs from the majority's. It then serves that data.")
+    private boolean allowCorrupt;
+
     public ForceCommand(Map<String, String> environment) {
         this.environment = environment;
     }
@@ -56,6 +62,7 @@ public final class ForceCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         long bump = raising.amount();
+        NewCluster.Options options = new NewCluster.Options(bump, allowCorrupt);
         LatticeConfig config = node.load(environment, null);
         Map<String, String> members = node.members(config);
         PrintWriter out = spec.commandLine().getOut();
@@ -68,7 +75,7 @@ public final class ForceCommand implements Callable<Integer> {
                 throw node.misused("invalid value \"" + from + "\" for --from: " + expected);
             }
             long lostId = Long.parseUnsignedLong(parts.group(2), 16);
-            new OrchestratedRecovery(config, parts.group(1), lostId, report).run(bump);
+            new OrchestratedRecovery(config, parts.group(1), lostId, report).run(options);
             return ExitCode.OK;
         }
         Path data = config.paths().dataDir();
@@ -85,7 +92,7 @@ public final class ForceCommand implements Callable<Integer> {
                     "cannot run as root, because the user %s must be able to open the new files. Begin the command with `%s`."
                             .formatted(owner, NodeCommands.asUser(owner)));
         }
-        for (String group : NewCluster.force(config, bump, members)) {
+        for (String group : NewCluster.force(config, options, members)) {
             report.accept("this node is now the only voter of group " + group);
         }
         if (bump > 0) {

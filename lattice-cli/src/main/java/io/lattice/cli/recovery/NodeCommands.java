@@ -1,5 +1,6 @@
 package io.lattice.cli.recovery;
 
+import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.base.Joiner;
 import io.lattice.cli.backup.restore.SavedCluster;
 import io.lattice.proto.recovery.NodeSurvey;
@@ -79,8 +80,8 @@ record NodeCommands(
     }
 
     String restoreInto(String tenant, SavedCluster point) {
-        return "lattice backup restore %s%s --tenant %3$s --into %3$s%4$s"
-                .formatted(backup, point.options(), quote(tenant), raise(Rebuild.MARGIN));
+        return "lattice backup restore %s%s --tenant %3$s --into %3$s"
+                .formatted(backup, point.options(), quote(tenant));
     }
 
     String force(long bump, Map<String, String> members) {
@@ -139,6 +140,6 @@ record NodeCommands(
     }
 
     private static String raise(long bump) {
-        return bump == 0 ? "" : " --bump-revision " + bump + " --mark-compacted";
+        return bump == BumpOptions.MARGIN ? "" : " --bump-revision " + bump;
     }
 }

@@ -1,5 +1,6 @@
 package io.lattice.cli.recovery;
 
+import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multimap;
 import com.google.common.collect.TreeMultimap;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 /// @param firstGroup the members of `g1` afterwards, with their addresses
 record Rebuild(
         List<SurveyedGroup> groups, @Nullable DataCopy kept, Map<String, String> firstGroup) {
-    /// The number of revisions that clients may have seen beyond every surviving copy.
-    static final long MARGIN = 1_000_000_000;
-
     /// A forced recovery also takes the node's other groups that have no leader. A restore also takes those that have no
     /// better copy, or that would lose it.
     static Rebuild of(List<SurveyedGroup> all, SurveyedGroup group, @Nullable DataCopy kept) {
@@ -100,6 +98,6 @@ record Rebuild(
             DataCopy copy = keptOf(group, kept);
             gap = Math.max(gap, copy == null ? 0 : group.lag(copy));
         }
-        return losses().isEmpty() ? 0 : (1 + (gap + MARGIN / 2) / MARGIN) * MARGIN;
+        return losses().isEmpty() ? 0 : BumpOptions.above(gap);
     }
 }

@@ -68,7 +68,7 @@ final class GroupRemoveCommand extends AdminCommand {
                             continue;
                         }
                         out.printf(
-                                "lattice: tenant %1$s has lost its data, and is now assigned to group %2$s. To restore it, run `lattice backup restore --tenant %1$s --into %1$s --bump-revision 1000000000 --mark-compacted`, adding --from with the backup's location.%n",
+                                "lattice: tenant %1$s has lost its data, and is now assigned to group %2$s. To restore it, run `lattice backup restore --tenant %1$s --into %1$s`, adding --from with the backup's location.%n",
                                 tenant, result.getTo());
                     }
                 });

@@ -1,5 +1,7 @@
 package io.lattice.cli.tenants;
 
+import picocli.CommandLine.Mixin;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.gateway.audit.Sentences;
@@ -15,7 +17,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Promote a standby tenant, so that it serves clients. This cannot be undone.",
-            "Stop the old cluster first, because this command does not prevent it from accepting writes."
+            "It is refused unless `lattice backup follow` has found that the original tenant is suspended, or that its cluster has been silent for a minute."
         })
 final class TenantPromoteCommand extends AdminCommand {
 
@@ -24,13 +26,13 @@ final class TenantPromoteCommand extends AdminCommand {
             description = "The standby tenant, which `lattice backup follow` keeps up to date.")
     private String tenant = "";
 
+    @Mixin private BumpOptions raising = new BumpOptions();
+
     @Option(
-            names = "--bump-revision",
-            paramLabel = "N",
-            defaultValue = "1000000000",
+            names = "--force",
             description =
-                    "Raise the revision by this much and compact the history, because clients may have seen revisions that the backup lacks (default: ${DEFAULT-VALUE}). 0 keeps the revision and the history as they are.")
-    private long bump;
+                    "Promote although the original may still be running. Make sure that no client can reach it, because both would accept writes.")
+    private boolean force;
 
     TenantPromoteCommand(Map<String, String> environment) {
         super(environment);
@@ -38,12 +40,15 @@ final class TenantPromoteCommand extends AdminCommand {
 
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
-        if (bump < 0) {
-            throw misused("invalid value " + bump + " for --bump-revision: expected 0 or more");
-        }
+        long bump = raising.amount();
         Importer importer = new Importer(cluster, tenant);
         importer.refresh();
         boolean arriving = importer.isArriving();
+        if (!force && importer.mayCompeteWithOriginal()) {
+            throw new IOException(
+                    "tenant %s was not promoted, because its original may still accept writes. Suspend the original tenant, or stop its cluster and wait a minute. Then run `lattice backup follow --once`, act on its warnings, and promote again. If you have made sure that no client can reach the original, add --force instead."
+                            .formatted(tenant));
+        }
         importer.open(bump);
         String dropped =
                 importer.droppedRevision() == 0

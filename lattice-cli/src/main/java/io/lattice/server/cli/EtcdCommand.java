@@ -91,7 +91,8 @@ final class EtcdCommand {
                 }
             }
             DataFolder.mark(start.folder());
-            NewCluster.beforeStart(config, start.forceNewCluster());
+            NewCluster.beforeStart(
+                    config, start.forceNewCluster() ? NewCluster.Options.AS_ETCD : null);
             return config;
         }
 

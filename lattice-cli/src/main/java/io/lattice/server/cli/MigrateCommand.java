@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.migrate.Migration;
 import io.lattice.cli.terminal.AddressParser;
@@ -83,6 +84,8 @@ final class MigrateCommand implements Callable<Integer> {
                     "Make the new cluster identical to the old one even if it already has data. Keys that other clients wrote there are lost.")
     private boolean overwrite;
 
+    @Mixin private BumpOptions raising = new BumpOptions();
+
     @Mixin private TransportOptions transport = new TransportOptions();
 
     private static final String CA =
@@ -94,11 +97,12 @@ final class MigrateCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         Logging.errorsOnly();
+        long bump = raising.amount();
         ClusterAddress old = address("--from", from, fromCa, fromCertificate, fromKey, fromUser);
         ClusterAddress fresh = address("--to", to, toCa, toCertificate, toKey, toUser);
 
         try (Migration migration = new Migration(old, fresh, spec.commandLine().getOut())) {
-            migration.run(overwrite, once);
+            migration.run(overwrite, once, bump);
         }
         return Main.DONE;
     }

@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
@@ -75,7 +76,8 @@ final class NodeStart {
             LatticeConfig config, List<String> notices, boolean forceNewCluster, NodeRunner runner)
             throws InterruptedException, IOException {
         startLog(runner.process(), config, LogForm.LATTICE, notices);
-        NewCluster.beforeStart(config, forceNewCluster);
+        NewCluster.beforeStart(
+                config, forceNewCluster ? new NewCluster.Options(BumpOptions.MARGIN, false) : null);
         return runner.run(config);
     }
 

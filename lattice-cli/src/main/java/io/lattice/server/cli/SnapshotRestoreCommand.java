@@ -1,5 +1,7 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.backup.restore.DataOrigin;
+import io.lattice.cli.terminal.BumpOptions;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.backup.restore.RestoreClaim;
 import io.lattice.cp.document.SnapshotAccess;
@@ -20,7 +22,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -59,18 +60,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                     "Accept a file without a SHA-256 checksum at its end, such as a database copied from etcd's data directory. If the file is still at member/snap/db, it is refused when member/wal has writes that it lacks.")
     private boolean skipHashCheck;
 
-    @Option(
-            names = "--bump-revision",
-            paramLabel = "N",
-            defaultValue = "0",
-            description = "Increase the latest revision by this amount. Requires --mark-compacted.")
-    private long bump;
-
-    @Option(
-            names = "--mark-compacted",
-            description =
-                    "Mark the latest revision as compacted, so that watches from earlier revisions are cancelled. Requires --bump-revision.")
-    private boolean markCompacted;
+    @Mixin private BumpOptions raising = new BumpOptions();
 
     @Option(
             names = "--tenant",
@@ -83,23 +73,14 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (bump < 0 || markCompacted != bump > 0) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    bump < 0
-                            ? "invalid value %d for --bump-revision: expected the amount by which to raise the revision, 0 or more"
-                                    .formatted(bump)
-                            : markCompacted
-                                    ? "--mark-compacted needs --bump-revision with a number above 0"
-                                    : "--bump-revision needs --mark-compacted");
-        }
+        long bump = raising.amount();
         member.check(spec);
         Path dataDirectory = directory == null ? member.dataDirectory() : directory;
         if (walDirectory != null) {
             RestoreClaim.requireEmpty("--wal-dir", walDirectory);
         }
         try {
-            restore(dataDirectory);
+            restore(dataDirectory, bump);
         } catch (IOException | UncheckedIOException e) {
             String message = String.valueOf(e.getMessage());
             String advice = FileFailures.advice(message, path, dataDirectory);
@@ -111,7 +92,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         return Main.DONE;
     }
 
-    private void restore(Path dataDirectory) throws IOException {
+    private void restore(Path dataDirectory, long bump) throws IOException {
         try (RestoreClaim claim = RestoreClaim.take(dataDirectory);
                 SnapshotFile file = SnapshotFile.open(path)) {
             boolean mayLackWrites = !file.hasDigest() && !UnappliedWrites.requireNone(file);
@@ -127,6 +108,12 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                             database -> {
                                 KeyspaceRestore.Restored made =
                                         KeyspaceRestore.run(file, database, keyspace, bump);
+                                BumpOptions.requireAbove(
+                                        bump,
+                                        tenant,
+                                        made.revision() - bump,
+                                        DataOrigin.of(file).highestRevision(),
+                                        ", on every node");
                                 KeyspaceRestore.addKeyspace(
                                         database, StandaloneManifest.CATALOG_KEYSPACE, catalog);
                                 member.leaveBeside(database);

@@ -76,7 +76,7 @@ class MigratedLeasesTest {
         StringWriter out = new StringWriter();
         try (var migration =
                 new Migration(address("default"), address(tenant), new PrintWriter(out))) {
-            migration.run(false, true);
+            migration.run(false, true, 0);
         }
         return out.toString();
     }

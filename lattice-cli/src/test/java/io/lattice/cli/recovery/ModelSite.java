@@ -39,7 +39,6 @@ final class ModelSite {
     private static final AtomicInteger COUNTER = new AtomicInteger();
 
     private static final String ACME = "acme";
-    private static final String RAISE = " --bump-revision %d --mark-compacted";
 
     private final ModelMachine machine;
     private final ManualClock clock = new ManualClock();
@@ -461,11 +460,7 @@ final class ModelSite {
     /// Takes the two moments in turn, so that a second restore goes forward again.
     void restoreEarlier() throws Exception {
         Moment moment = moments.get(earlierRestores++ % 2);
-        if (restore(
-                        " --at @"
-                                + moment.second
-                                + (earlierRestores == 2 ? RAISE.formatted(5_000_000_000L) : ""))
-                .succeeded()) {
+        if (restore(" --at @" + moment.second).succeeded()) {
             expected.replaced.add(Expectations.ALL);
             assertThat(served.keySet()).isSubsetOf(moment.served.keySet());
             moment.served.forEach((name, then) -> {
@@ -572,7 +567,7 @@ final class ModelSite {
                         standby,
                         node -> {
                             String age = Moments.format(currentSecond(node));
-                            assertThat(machine.run("lattice tenant promote acme").text())
+                            assertThat(machine.run("lattice tenant promote acme --force").text())
                                     .contains("is promoted", age);
                         }));
         standby = null;

@@ -46,6 +46,7 @@ public final class AuditedFields {
                     "raft_address",
                     "active",
                     "certificates",
+                    "revoke",
                     "server_names");
     private static final int FIELDS_MAX = 32;
     private static final int DEPTH_MAX = 4;

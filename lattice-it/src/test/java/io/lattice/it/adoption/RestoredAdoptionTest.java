@@ -125,7 +125,7 @@ class RestoredAdoptionTest {
         trial.awaitSaved(mark -> !mark.getFollowing());
 
         followOnce(second, "late");
-        assertThat(second.runOnCluster("tenant", "promote", "late").orThrow().out())
+        assertThat(second.runOnCluster("tenant", "promote", "late", "--force").orThrow().out())
                 .contains("it serves clients now");
         restore(trial);
         trial.awaitRelayedWrite(0);

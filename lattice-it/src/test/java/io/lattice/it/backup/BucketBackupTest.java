@@ -218,7 +218,7 @@ class BucketBackupTest {
         TestCluster cluster =
                 CLUSTERS.prepare(
                         TestCluster.Plan.plain(new LatticeKind(), 1, CLUSTERS.directory(name)));
-        List<String> arguments = new ArrayList<>(List.of("restore"));
+        List<String> arguments = new ArrayList<>(List.of("restore", "--bump-revision=0"));
         arguments.addAll(List.of(source));
         arguments.add("--data-dir=" + cluster.node(0).directory().resolve("data"));
         backup(arguments.toArray(String[]::new)).orThrow();

@@ -84,7 +84,8 @@ class ContinuousBackupTest {
         assertThat(lattice("backup", "verify", "--from", folder).orThrow().out())
                 .contains("all intact; can restore revisions 2 to 4");
 
-        String printed = restoreAll(node.cluster(), folder, "--at", second.toString());
+        String printed =
+                restoreAll(node.cluster(), folder, "--at", second.toString(), "--bump-revision=0");
 
         assertThat(printed)
                 .contains(
@@ -614,13 +615,14 @@ class ContinuousBackupTest {
         assertThat(node.run("undo", "--to", "30m ago", "--dry-run").orThrow().out())
                 .contains("return to revision 5 ", "again with --to-revision 5");
 
-        node.run("backup", "restore", "--from", folder, "--into=copy").orThrow();
+        node.run("backup", "restore", "--from", folder, "--into=copy", "--bump-revision=0")
+                .orThrow();
         assertThat(node.run("undo", "--tenant=copy", "--to", hidden, "--dry-run").err())
                 .contains("clock had jumped");
 
         node.run("backup", "follow", "--from", folder, "--tenant=default", "--into=acme", "--once")
                 .orThrow();
-        node.run("tenant", "promote", "acme", "--bump-revision=0").orThrow();
+        node.run("tenant", "promote", "acme", "--force", "--bump-revision=0").orThrow();
         node.cluster().takeAllDown();
         Files.writeString(
                 spec.config(),

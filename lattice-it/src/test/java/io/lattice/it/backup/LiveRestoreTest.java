@@ -1,5 +1,7 @@
 package io.lattice.it.backup;
 
+import io.lattice.it.cluster.WallClock;
+import java.time.Duration;
 import io.lattice.it.cluster.TestCertificates;
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -74,7 +76,8 @@ class LiveRestoreTest {
         BackedUpNode node = start("snapshot");
         node.put("acme", "own", "data");
 
-        node.run("backup", "restore", "--from", file, "--into", "copy").orThrow();
+        node.run("backup", "restore", "--from", file, "--into", "copy", "--bump-revision=0")
+                .orThrow();
 
         HashKVResponse hash = etcd.client(0).hashKv(0);
         assertThat(node.hash("copy"))
@@ -114,6 +117,7 @@ class LiveRestoreTest {
                         folder("killed"),
                         "--tenant=default",
                         "--into=copy",
+                        "--bump-revision=0",
                         "--work-dir",
                         work);
 
@@ -181,7 +185,7 @@ class LiveRestoreTest {
         node.put("default", "k", "two");
         node.awaitSaved("default");
         followOnce(node, "default").orThrow();
-        node.run("tenant", "promote", "copy").orThrow();
+        node.run("tenant", "promote", "copy", "--force").orThrow();
 
         assertThat(node.get("copy", "k")).isEqualTo("two");
     }
@@ -280,7 +284,7 @@ class LiveRestoreTest {
                 .setDeleted(true);
         var _ = admin.importHistory(part.build());
 
-        assertThat(node.run("tenant", "promote", "copy").orThrow().out())
+        assertThat(node.run("tenant", "promote", "copy", "--force").orThrow().out())
                 .contains("lacks the changes of revision 3");
 
         node.compact("copy", node.put("copy", "later", "v"));
@@ -289,7 +293,7 @@ class LiveRestoreTest {
 
     @Test
     @Tag("faults")
-    void aRevocationIsReportedAfterTheCatalogWasUnreadable() throws IOException {
+    void aRevocationIsKeptAfterTheCatalogWasUnreadable() throws IOException {
         BackedUpNode original = startClosed("revoking");
         BackedUpNode standby = startClosed("listing");
         // The test's own certificate has this identity too, so that it can write to the tenant.
@@ -313,11 +317,13 @@ class LiveRestoreTest {
             Await.until(
                     "the check has failed",
                     LIMIT,
-                    () -> follower.logText().contains("cannot check which client certificates"),
+                    () ->
+                            follower.logText()
+                                    .contains("cannot apply the original cluster's revocations"),
                     follower::logText);
             invertBases(folder("revoking").resolve("_catalog"));
             Await.until(
-                    "the revocation is reported",
+                    "the revocation is stored",
                     LIMIT,
                     () -> follower.logText().contains("has revoked the client certificates stolen"),
                     follower::logText);
@@ -420,7 +426,12 @@ class LiveRestoreTest {
             assertThat(standby.run("tenant", "promote", "default").err())
                     .contains("user name is empty");
             assertThat(
-                            standby.run("tenant", "promote", "default", "--user=root:secret")
+                            standby.run(
+                                            "tenant",
+                                            "promote",
+                                            "default",
+                                            "--force",
+                                            "--user=root:secret")
                                     .orThrow()
                                     .out())
                     .contains("at revision " + (revision + 1_000_000_000));
@@ -474,6 +485,50 @@ class LiveRestoreTest {
 
     @Test
     @Tag("faults")
+    void aPromotionIsRefusedWhileTheOriginalTakesWrites() {
+        BackedUpNode node = start("living");
+        node.put("acme", "k", "v");
+        node.awaitSaved("acme");
+        List<String> follow = followIntoCopy(node, folder("living"), "acme");
+
+        for (String change : List.of("suspend", "resume")) {
+            node.run("tenant", change, "acme").orThrow();
+            node.run("backup", "now").orThrow();
+            run(follow, "--once").orThrow();
+        }
+        assertThat(node.run("tenant", "promote", "copy").err()).contains("may still accept writes");
+        assertThatThrownBy(() -> node.get("copy", "k")).hasMessageContaining("serves no clients");
+
+        node.run("tenant", "suspend", "acme").orThrow();
+        node.run("backup", "now").orThrow();
+        run(follow, "--once").orThrow();
+        node.run("tenant", "promote", "copy", "--bump-revision=0").orThrow();
+
+        assertThat(node.hash("copy").getFirst()).isEqualTo(2);
+    }
+
+    @Test
+    @Tag("faults")
+    void aStandbyOfASilentOriginalIsPromotedWithoutForce() {
+        WallClock clock = WallClock.create(CLUSTERS.directory("clock"));
+        LatticeKind kind =
+                new LatticeKind(BackedUpNode.sections(folder("silent"), ""), null, clock, false, 0);
+        BackedUpNode original = new BackedUpNode(CLUSTERS.plain("silent", kind, 1));
+        // The original lives in the past, so that its last report is old at once.
+        clock.jump(original.cluster().node(0), Duration.ofHours(-1));
+        original.put("acme", "k", "v");
+        original.awaitSaved("acme");
+        original.cluster().takeAllDown();
+        BackedUpNode second = start("succeeding");
+
+        run(followIntoCopy(second, folder("silent"), "acme"), "--once").orThrow();
+
+        assertThat(second.run("tenant", "promote", "copy").orThrow().out())
+                .contains("is at revision 1000000002");
+    }
+
+    @Test
+    @Tag("faults")
     void aStandbyIsAsOldAsTheLastReportOfItsOriginal() {
         BackedUpNode original = start("left");
         original.put("acme", "k", "v");
@@ -489,7 +544,7 @@ class LiveRestoreTest {
 
         long current = (long) progressSecond(second);
         assertThat(current).isPositive().isLessThanOrEqualTo(end);
-        assertThat(second.run("tenant", "promote", "copy").orThrow().out())
+        assertThat(second.run("tenant", "promote", "copy", "--force").orThrow().out())
                 .contains("since " + Moments.format(current));
     }
 }

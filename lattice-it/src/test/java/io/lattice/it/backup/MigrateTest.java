@@ -62,6 +62,9 @@ class MigrateTest {
             awaitTold(second, "in sync at revision " + old.client(0).revision());
 
             assertThat(contents(fresh.client(0))).isEqualTo(contents(old.client(0)));
+            String seen = "--rev=" + old.client(0).revision();
+            assertThat(Etcdctl.of(fresh, 0).run("get", "k", seen).err())
+                    .contains("has been compacted");
             assertThat(
                             Etcdctl.of(fresh, 0)
                                     .run("lease", "timetolive", Long.toHexString(LEASE))
@@ -81,6 +84,19 @@ class MigrateTest {
         assertThat(contents(fresh.client(0))).containsKey("in-use");
 
         run(old, fresh, "--once", "--overwrite").orThrow();
+        assertThat(contents(fresh.client(0))).isEqualTo(contents(old.client(0)));
+    }
+
+    @Test
+    void aTargetWhoseRevisionCannotBeRaisedIsRefusedUnlessThatIsAccepted() {
+        TestCluster old = CLUSTERS.secure("source", new EtcdKind(false), 1);
+        TestCluster fresh = CLUSTERS.plain("target", new EtcdKind(false), 1);
+        var _ = old.client(0).kv(10).put(put("key"));
+
+        assertThat(run(old, fresh, "--once").err()).contains("add --bump-revision 0");
+        assertThat(fresh.client(0).revision()).isEqualTo(1);
+
+        run(old, fresh, "--once", "--bump-revision=0").orThrow();
         assertThat(contents(fresh.client(0))).isEqualTo(contents(old.client(0)));
     }
 

@@ -105,7 +105,7 @@ class OwnershipTest {
         BackedUpNode original = start(CLUSTERS, "away", BackedUpNode.sections(folder, ""));
         original.put("default", "k", "saved");
         String timeline = original.awaitSaved("default").getMark().getTimeline();
-        BackedUpNode drill = restore("successor", folder);
+        BackedUpNode drill = restore("successor", folder, "--bump-revision=0");
         BackedUpNode outdated = restore("outdated", folder);
         original.cluster().killAll();
         drill.cluster().startAll();
@@ -247,7 +247,7 @@ class OwnershipTest {
         successor.put("default", "k", "last");
         successor.cluster().terminate(0);
 
-        assertThat(newest(folder).orThrow().out()).contains("default at revision 3");
+        assertThat(newest(folder).orThrow().out()).contains("default at revision 1000000003");
 
         original.cluster().startAll();
         original.await(

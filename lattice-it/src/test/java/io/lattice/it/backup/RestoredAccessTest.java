@@ -93,6 +93,20 @@ class RestoredAccessTest {
         restore("--at=@" + beforeRevocation);
 
         assertOnlyTheRenewedCertificateReads();
+        assertThat(renewed.etcdctl("get key --rev=999999999").err()).contains("has been compacted");
+    }
+
+    @Test
+    void aPromotedStandbyRefusesWhatItsOriginalHasRevoked() {
+        restore("--single-group");
+        grown.closeByCommand();
+        administer("tenant create spare --identity=stolen --identity=fresh");
+
+        administer("backup follow --once --tenant=acme --into=spare --from=" + backup);
+        administer("tenant promote spare --force");
+
+        assertThat(stolen.etcdctl("get key").err()).contains("has been revoked");
+        assertThat(Certified.issue(grown, "fresh").etcdctl("get key").out()).contains("secret");
     }
 
     @Test
@@ -179,6 +193,8 @@ class RestoredAccessTest {
             assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
                     .doesNotContain("stolen", "renewed", "acme");
             assertThat(operator.etcdctl("get key").out()).contains("public");
+            assertThat(operator.etcdctl("get key --rev=999999999").err())
+                    .contains("has been compacted");
             assertThat(stolen.etcdctl("get key").err()).contains("has been revoked");
             assertThat(renewed.etcdctl("get key").err()).contains("only in the backup");
         }

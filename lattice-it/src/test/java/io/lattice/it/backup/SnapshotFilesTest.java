@@ -1,5 +1,6 @@
 package io.lattice.it.backup;
 
+import io.lattice.proto.etcdserverpb.RangeResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -75,7 +76,13 @@ class SnapshotFilesTest {
         // A killed restore has left this on one node.
         Files.createDirectories(Path.of(data(lattice, 0), "restored.tmp", "db"));
         for (int i = 0; i < lattice.size(); i++) {
-            lattice("snapshot", "restore", saved.toString(), "--data-dir", data(lattice, i))
+            lattice(
+                            "snapshot",
+                            "restore",
+                            saved.toString(),
+                            "--data-dir",
+                            data(lattice, i),
+                            "--bump-revision=0")
                     .orThrow();
             lattice.startNode(i);
         }
@@ -284,7 +291,8 @@ class SnapshotFilesTest {
     @Order(3)
     @Tag("faults")
     void oneNodeIsEnoughForANewCluster() {
-        List<Object> expected = contents(lattice.client(0));
+        RangeRequest all = RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
+        RangeResponse before = lattice.client(0).kv(10).range(all);
         lattice.takeAllDown();
         lattice.wipe(1);
         Path directory = lattice.node(0).directory();
@@ -300,7 +308,10 @@ class SnapshotFilesTest {
                 ServerProcess.start("forced", command, Map.of(), directory.resolve("forced.log"))) {
             lattice.startNode(1);
             lattice.awaitReady(1);
-            assertThat(contents(lattice.client(1))).isEqualTo(expected);
+            RangeResponse after = lattice.client(1).kv(10).range(all);
+            assertThat(after.getKvsList()).isEqualTo(before.getKvsList());
+            assertThat(after.getHeader().getRevision())
+                    .isEqualTo(before.getHeader().getRevision() + 1_000_000_000);
             lattice.client(1).kv(10).put(put("after", "1"));
             assertThat(alone.isAlive()).isTrue();
 

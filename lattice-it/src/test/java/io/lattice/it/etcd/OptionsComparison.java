@@ -132,7 +132,7 @@ final class OptionsComparison {
             EtcdCommandLine.Start start, GeneratedOptions options, Path directory)
             throws IOException, InterruptedException {
         if (start.forceNewCluster()) {
-            NewCluster.beforeStart(start.config(), true);
+            NewCluster.beforeStart(start.config(), NewCluster.Options.AS_ETCD);
         }
         LatticeNode node = LatticeNode.start(start.config());
         try {

@@ -54,6 +54,7 @@ class ConnectionOptionsTest {
                         certificates(secure, "--from-"),
                         "migrate",
                         "--once",
+                        "--bump-revision=0",
                         "--from=" + bare(secure),
                         "--to=" + bare(plain))
                 .orThrow();
@@ -113,6 +114,7 @@ class ConnectionOptionsTest {
                             certificates(secure, "--from-"),
                             "migrate",
                             "--once",
+                            "--bump-revision=0",
                             "--from=" + first + bare(secure),
                             "--to=" + first + bare(plain))
                     .orThrow();

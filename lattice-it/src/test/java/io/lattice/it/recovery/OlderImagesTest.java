@@ -48,7 +48,8 @@ class OlderImagesTest {
                     .contains(
                             "Force group g1 from the copy on n3",
                             "takes until it is stopped",
-                            "--bump-revision");
+                            "lattice force")
+                    .doesNotContain("--bump-revision 0");
         } else {
             assertThat(advice).contains("you have to choose one");
         }

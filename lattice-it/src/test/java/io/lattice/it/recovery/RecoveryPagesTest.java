@@ -376,7 +376,9 @@ class RecoveryPagesTest {
 
         Manual.Section steps = manual.open(PROMOTE);
         site.second.run(steps.next("--once"));
-        site.second.run(steps.next("promote"));
+        String promote = steps.next("promote");
+        assertThat(site.second.refused(promote)).contains("may still accept writes");
+        site.second.run(promote.strip() + " --force");
 
         site.acme.check(site.second);
         Site.start(site.g2);

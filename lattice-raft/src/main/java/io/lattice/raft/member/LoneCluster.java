@@ -1,5 +1,8 @@
 package io.lattice.raft.member;
 
+import org.apache.ratis.util.function.CheckedConsumer;
+import org.apache.ratis.util.function.CheckedBiConsumer;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.log.LogEntries;
@@ -64,12 +67,14 @@ public record LoneCluster(
     /// Forces the new cluster, and returns the names of the forced groups.
     ///
     /// @param repeated whether the option may have been left over from the last start
+    /// @param check gets each group's state and this node's former Raft id, and may refuse them
     /// @param beforeChanges runs when all checks have passed
     /// @throws DirectoryException if another node is running with a group that would be forced
     public List<String> make(
             StoreOptions options,
             IntToLongFunction bumps,
             boolean repeated,
+            CheckedBiConsumer<ReadView, String, IOException> check,
             CheckedRunnable<IOException> beforeChanges)
             throws IOException, InterruptedException {
         try (RaftIdentity former = RaftIdentity.open(settings)) {
@@ -77,11 +82,14 @@ public record LoneCluster(
             if (repeated) {
                 requireStillAlone(forced);
             }
-            beforeChanges.run();
             for (GroupSettings group : forced) {
                 if (FileTrees.exists(store(group))) {
-                    copyState(group, former, options);
+                    copyState(
+                            group, former, options, state -> check.accept(state, former.raftId()));
                 }
+            }
+            beforeChanges.run();
+            for (GroupSettings group : forced) {
                 RestoredState state = group.restoredState(settings);
                 detachFromEtcd(state, options);
                 if (state.isWaiting()) {
@@ -192,7 +200,11 @@ public record LoneCluster(
                 () -> false);
     }
 
-    private void copyState(GroupSettings group, RaftIdentity former, StoreOptions options)
+    private void copyState(
+            GroupSettings group,
+            RaftIdentity former,
+            StoreOptions options,
+            CheckedConsumer<ReadView, IOException> check)
             throws IOException {
         RaftFolders folders = new RaftFolders(settings.walDirectory(), group.id());
         folders.discardHalfMade(former.founders().isLogMade(group.id()));
@@ -216,7 +228,8 @@ public record LoneCluster(
                                         store(group),
                                         options,
                                         sink -> LogEntries.read(folders.log(), sink),
-                                        database));
+                                        database,
+                                        check));
         LOG.warn(
                 "forcing a new cluster from the data that {} has of group {}, up to log entry {}{}",
                 former.raftId(),

@@ -26,7 +26,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -75,9 +74,9 @@ public final class RestoredCatalog {
         return draft.groups();
     }
 
-    /// Returns the identities that an administrator has revoked.
-    public Set<String> revoked() {
-        return Revocations.outright(draft.access());
+    /// Returns a copy of all documents as the backup has them.
+    public DocumentDraft savedDocuments() {
+        return documents.draft();
     }
 
     /// Applies the revocations and suspensions of the backup's newest catalog, and describes them.

@@ -1,5 +1,11 @@
 package io.lattice.server.node;
 
+import io.lattice.gateway.rpc.MemberIds;
+import org.jspecify.annotations.Nullable;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.security.TlsReloader;
@@ -25,19 +31,29 @@ public final class NewCluster {
 
     private NewCluster() {}
 
+    /// How a node is forced.
+    ///
+    /// @param bump the amount by which to raise each tenant's revision
+    /// @param allowsCorrupt whether to accept data that a CORRUPT alarm has found to be wrong
+    public record Options(long bump, boolean allowsCorrupt) {
+        /// What etcd's `--force-new-cluster` does.
+        public static final Options AS_ETCD = new Options(0, true);
+    }
+
     /// Makes this node the only voter of its groups if its start has the option. The node may hold the data of a
     /// cluster that has permanently lost its quorum, a restored snapshot, or no data.
     ///
+    /// @param options null if the start does not have the option
     /// @throws IOException if other members are running, or a directory cannot be used; the message
     ///     says what to do
-    public static void beforeStart(LatticeConfig config, boolean forces)
+    public static void beforeStart(LatticeConfig config, @Nullable Options options)
             throws IOException, InterruptedException {
         Path mark = config.paths().dataDir().resolve(MARK);
-        if (forces) {
+        if (options != null) {
             var _ =
                     force(
                             config,
-                            0,
+                            options,
                             Map.of(),
                             FileTrees.exists(mark) && !config.cluster().allowRepeatedForce());
             Files.write(mark, new byte[0]);
@@ -47,16 +63,17 @@ public final class NewCluster {
         }
     }
 
-    /// Forces without a start, raises each tenant's revision by `bump`, and returns the names of the forced groups.
+    /// Forces without a start, and returns the names of the forced groups.
     ///
     /// @param members the Raft addresses of the first group's future voters, by node id; empty to keep the members
-    public static List<String> force(LatticeConfig given, long bump, Map<String, String> members)
+    public static List<String> force(
+            LatticeConfig given, Options options, Map<String, String> members)
             throws IOException, InterruptedException {
-        return force(given, bump, members, false);
+        return force(given, options, members, false);
     }
 
     private static List<String> force(
-            LatticeConfig given, long bump, Map<String, String> members, boolean repeated)
+            LatticeConfig given, Options options, Map<String, String> members, boolean repeated)
             throws IOException, InterruptedException {
         LatticeConfig config = LatticeNode.named(given);
         boolean standalone =
@@ -78,8 +95,9 @@ public final class NewCluster {
                                     config.cluster(),
                                     RaftMapping.tls(config.cluster(), certificates))),
                     placements.stream().map(place -> RaftMapping.group(config, place)).toList(),
-                    keyspace -> keyspace == StandaloneManifest.CATALOG_KEYSPACE ? 0 : bump,
+                    keyspace -> keyspace == StandaloneManifest.CATALOG_KEYSPACE ? 0 : options.bump,
                     repeated,
+                    options.allowsCorrupt ? (_, _) -> {} : NewCluster::requireNotCorrupt,
                     () -> {
                         for (Placement placement : placements) {
                             if (Placement.isAgreed(config, placement.group())) {
@@ -92,6 +110,21 @@ public final class NewCluster {
                     });
         } catch (DirectoryException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /// The forced node gets a new member id, so the alarm would no longer keep it from serving reads.
+    private static void requireNotCorrupt(ReadView state, String raftId) throws IOException {
+        AlarmMember own =
+                AlarmMember.newBuilder()
+                        .setMemberID(MemberIds.of(state.agreedMembers(), raftId))
+                        .setAlarm(AlarmType.CORRUPT)
+                        .build();
+        for (Keyspace keyspace : state.keyspaces().all()) {
+            if (keyspace.alarms().contains(own)) {
+                throw new IOException(
+                        "this node was not forced, because a CORRUPT alarm names it: its data differed from the majority's. Recover from another node or from the backup. If no other copy is left, run `lattice force --allow-corrupt`.");
+            }
         }
     }
 

@@ -27,9 +27,7 @@ public record OrchestratedRecovery(
     private static final Duration PAUSE = Duration.ofMillis(250);
 
     /// Takes this node's step. It can be repeated after a kill.
-    ///
-    /// @param bump the amount by which to raise each tenant's revision
-    public void run(long bump) throws IOException, InterruptedException {
+    public void run(NewCluster.Options options) throws IOException, InterruptedException {
         LatticeConfig.Cluster cluster = config.cluster();
         OptionalLong own =
                 StoppedMember.logId(RaftMapping.node(config), Placement.clusterId(cluster.name()));
@@ -42,7 +40,7 @@ public record OrchestratedRecovery(
         } else if (cluster.nodeId().equals(survivor)) {
             report.accept(
                     "this node is now the only voter of "
-                            + String.join(", ", NewCluster.force(config, bump, Map.of())));
+                            + String.join(", ", NewCluster.force(config, options, Map.of())));
         } else {
             awaitNewLeader();
             // The data directory goes last, because it says that this step is due.

@@ -103,6 +103,7 @@ public final class AccessChanges {
     /// Returns whether an update concerns a tenant's certificates or server names.
     public static boolean changesIdentities(UpdateTenantRequest update) {
         return update.getSettings().hasIdentities()
+                || update.getRevokeCount() > 0
                 || update.getResetList().stream().anyMatch(path -> path.startsWith("identities"));
     }
 

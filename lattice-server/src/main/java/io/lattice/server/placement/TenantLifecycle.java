@@ -1,5 +1,7 @@
 package io.lattice.server.placement;
 
+import java.util.Set;
+import io.lattice.server.recovery.LaterAccess;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.lattice.cp.document.ManifestDocuments;
@@ -68,6 +70,9 @@ public final class TenantLifecycle {
                         requireDispensable(name, caller);
                     }
                     draft.tenants().put(name, after);
+                    if (request.getRevokeCount() > 0) {
+                        LaterAccess.revoke(draft, name, Set.copyOf(request.getRevokeList()));
+                    }
                 });
         return listing.show(name, Objects.requireNonNull(changed.tenants().get(name)));
     }

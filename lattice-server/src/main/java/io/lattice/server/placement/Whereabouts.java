@@ -117,7 +117,7 @@ record Whereabouts(String group, Route route, NameSurvey found) {
         }
         return problem(
                 "is missing from its group, and serves no clients",
-                "If it had no data, `lattice tenant create %1$s` lets it start empty. Otherwise run `lattice backup restore --tenant %1$s --into %1$s --bump-revision 1000000000 --mark-compacted` with --from and the backup's location."
+                "If it had no data, `lattice tenant create %1$s` lets it start empty. Otherwise run `lattice backup restore --tenant %1$s --into %1$s` with --from and the backup's location."
                         .formatted(found.name()));
     }
 

@@ -1,5 +1,7 @@
 package io.lattice.server.recovery;
 
+import java.util.TreeSet;
+import java.util.Objects;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
 import io.lattice.proto.manifest.Identities;
@@ -80,6 +82,17 @@ public final class LaterAccess {
         reserved.keySet().removeAll(Revocations.outright(draft.access()));
         Revocations.refuse(later, new LinkedHashSet<>(other.access().getRevokedList()), reserved);
         restrict(draft, later, Map.of());
+    }
+
+    /// Takes some identities off one tenant, and revokes those that nothing else lists.
+    public static void revoke(DocumentDraft draft, String name, Set<String> revoked) {
+        TenantDocument own = Objects.requireNonNull(draft.tenants().get(name));
+        TenantDocument.Builder kept = own.toBuilder();
+        kept.getIdentitiesBuilder()
+                .clearCertificates()
+                .addAllCertificates(without(own.getIdentities().getCertificatesList(), revoked));
+        draft.tenants().put(name, restricted(own, kept.build(), List.of()));
+        Revocations.refuse(draft, new TreeSet<>(revoked), Map.of());
     }
 
     /// Suspends the tenants that the later documents have suspended, and returns their names.

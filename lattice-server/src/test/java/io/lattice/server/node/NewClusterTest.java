@@ -1,5 +1,12 @@
 package io.lattice.server.node;
 
+import io.lattice.proto.etcdserverpb.RangeResponse;
+import java.util.function.Function;
+import java.util.Map;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -58,7 +65,7 @@ class NewClusterTest {
                                 false));
         LatticeNode other = LatticeNode.start(config(2));
         try {
-            assertThatThrownBy(() -> NewCluster.beforeStart(config(1), true))
+            assertThatThrownBy(() -> NewCluster.beforeStart(config(1), NewCluster.Options.AS_ETCD))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining(
                             "--force-new-cluster while other members are running with the cluster's data: [n2]");
@@ -77,7 +84,7 @@ class NewClusterTest {
                 Files.createFile(
                         (beforeTheLog ? config.paths().walDir() : config.paths().dataDir())
                                 .resolve("left"));
-        assertThatThrownBy(() -> NewCluster.beforeStart(config, true))
+        assertThatThrownBy(() -> NewCluster.beforeStart(config, NewCluster.Options.AS_ETCD))
                 .isInstanceOf(IOException.class);
         Files.delete(obstacle);
 
@@ -87,29 +94,63 @@ class NewClusterTest {
             assertThatThrownBy(() -> LatticeNode.start(config))
                     .hasMessageContaining("--force-new-cluster");
         }
-        NewCluster.beforeStart(config, true);
+        NewCluster.beforeStart(config, NewCluster.Options.AS_ETCD);
 
         assertThat(putAndGetPrevious("third")).isEqualTo(beforeTheLog ? "second" : "first");
     }
 
-    /// Runs n1 for one put.
+    @Test
+    void aMemberThatCorruptNamesIsForcedOnlyOnDemand() throws Exception {
+        assertThat(putAndGetPrevious("first")).isEmpty();
+        var _ =
+                callNode(channel -> {
+                    long member = read(channel).getHeader().getMemberId();
+                    return MaintenanceGrpc.newBlockingStub(channel)
+                            .alarm(
+                                    AlarmRequest.newBuilder()
+                                            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                                            .setAlarm(AlarmType.CORRUPT)
+                                            .setMemberID(member)
+                                            .build());
+                });
+
+        assertThatThrownBy(() ->
+                        NewCluster.force(config(1), new NewCluster.Options(100, false), Map.of()))
+                .hasMessageContaining("--allow-corrupt");
+        assertThatThrownBy(() -> callNode(NewClusterTest::read))
+                .hasMessageContaining("this member has the CORRUPT alarm");
+
+        var _ = NewCluster.force(config(1), new NewCluster.Options(100, true), Map.of());
+        assertThat(callNode(NewClusterTest::read).getHeader().getRevision()).isEqualTo(102);
+    }
+
+    private static RangeResponse read(ManagedChannel channel) {
+        return KVGrpc.newBlockingStub(channel)
+                .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+    }
+
     private String putAndGetPrevious(String value) throws Exception {
+        PutRequest put =
+                PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .setValue(ByteString.copyFromUtf8(value))
+                        .setPrevKv(true)
+                        .build();
+        return callNode(channel -> KVGrpc.newBlockingStub(channel).put(put))
+                .getPrevKv()
+                .getValue()
+                .toStringUtf8();
+    }
+
+    /// Runs n1 for one call.
+    private <T> T callNode(Function<ManagedChannel, T> call) throws Exception {
         LatticeNode node = LatticeNode.start(config(1));
         ManagedChannel channel =
                 NettyChannelBuilder.forAddress("127.0.0.1", ports.get(NODES))
                         .usePlaintext()
                         .build();
         try {
-            return KVGrpc.newBlockingStub(channel)
-                    .put(
-                            PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8("k"))
-                                    .setValue(ByteString.copyFromUtf8(value))
-                                    .setPrevKv(true)
-                                    .build())
-                    .getPrevKv()
-                    .getValue()
-                    .toStringUtf8();
+            return call.apply(channel);
         } finally {
             channel.shutdownNow();
             node.stop();

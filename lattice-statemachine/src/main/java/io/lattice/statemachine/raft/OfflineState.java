@@ -1,5 +1,6 @@
 package io.lattice.statemachine.raft;
 
+import org.apache.ratis.util.function.CheckedConsumer;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
@@ -37,10 +38,16 @@ public final class OfflineState {
     ///
     /// @param directory the directory of the group's state
     /// @param target the directory of the resulting store, which must not exist yet
+    /// @param check may refuse the state at the end of the log
     /// @return the position of the last entry that was applied
     /// @throws io.lattice.statemachine.storage.DamagedFileException if a file of the state is damaged
     public static LogPosition copyWhole(
-            Path directory, StoreOptions options, LogReader log, Path target) throws IOException {
+            Path directory,
+            StoreOptions options,
+            LogReader log,
+            Path target,
+            CheckedConsumer<ReadView, IOException> check)
+            throws IOException {
         LogPosition end;
         Path replayed = target.resolveSibling(target.getFileName() + ".replayed");
         try (StateStore store = openNewest(new CheckpointStorage(directory), options)) {
@@ -52,6 +59,9 @@ public final class OfflineState {
         // overwrite uncommitted entries.
         try (StateStore store = StateStore.open(replayed, options)) {
             log.read(entry -> apply(store, entry));
+            try (ReadView view = store.view()) {
+                check.accept(view);
+            }
             end = store.applied();
             store.checkpoint(target);
         }

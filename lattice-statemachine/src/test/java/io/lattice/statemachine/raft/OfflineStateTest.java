@@ -48,7 +48,11 @@ class OfflineStateTest {
 
         assertThatThrownBy(() ->
                         OfflineState.copyWhole(
-                                root.resolve("former"), StoreOptions.defaults(), _ -> {}, target))
+                                root.resolve("former"),
+                                StoreOptions.defaults(),
+                                _ -> {},
+                                target,
+                                _ -> {}))
                 .hasMessageStartingWith(table + " is damaged");
 
         assertThat(target).doesNotExist();
@@ -87,7 +91,8 @@ class OfflineStateTest {
         }
         Path target = root.resolve("target");
 
-        LogPosition end = OfflineState.copyWhole(former, StoreOptions.defaults(), _ -> {}, target);
+        LogPosition end =
+                OfflineState.copyWhole(former, StoreOptions.defaults(), _ -> {}, target, _ -> {});
 
         assertThat(end).isEqualTo(new LogPosition(1, 1));
         try (StateStore copy = StateStore.open(target, StoreOptions.defaults());

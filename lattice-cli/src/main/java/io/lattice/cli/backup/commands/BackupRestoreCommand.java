@@ -58,7 +58,6 @@ import picocli.CommandLine.Spec;
 final class BackupRestoreCommand implements Callable<Integer> {
 
     private final Map<String, String> environment;
-    private long bump;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -123,7 +122,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Write a snapshot file that etcd and Lattice can restore.")
+            description =
+                    "Write a snapshot file that etcd and Lattice can restore. It keeps its revision unless you pass --bump-revision.")
     private @Nullable Path output;
 
     @Option(
@@ -184,7 +184,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
             throw misused(
                     "pass exactly one of --data-dir, --output and --into to say where to restore to");
         }
-        bump = raising.amount();
+        var _ = raising.amount();
         boolean withoutAccess =
                 output != null && skipped.equals(List.of(StandaloneManifest.CATALOG));
         if (dataDirectory == null
@@ -276,7 +276,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
                             singleGroup,
                             onlyVoter);
             List<String> report =
-                    new DirectoryRestore(archive, choice, target, progress).into(directory, bump);
+                    new DirectoryRestore(archive, choice, target, progress)
+                            .into(directory, raising);
             claim.finish();
             return report;
         }
@@ -303,7 +304,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
                         erasure.describe()
                                 + ", so the file holds the erased tenant's data, and not that of any later tenant with the same name");
             }
-            requireBump(bump, name, restore.revision(), saved.highestRevision(), "");
+            // Restoring or importing the file raises the revision.
+            long bump = raising.isGiven() ? raising.amount() : 0;
+            BumpOptions.requireAbove(bump, name, restore.revision(), saved.highestRevision(), "");
             Map<String, String> carried = new HashMap<>(accessOf(archive, name));
             carried.putAll(DataOrigin.of(archive, saved, restore, progress).entries());
             try (ScratchCopy copy = archive.copy(restore, restore.revision(), bump, progress)) {
@@ -336,18 +339,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
                             "To write the snapshot without the catalog's access rules, add --skip-tenant %s. A cluster restored from it then accepts every client certificate, including revoked ones."
                                     .formatted(catalog)),
                     e);
-        }
-    }
-
-    /// Checks that a bump leads above a tenant's highest known revision. It is not enlarged instead, because
-    /// nodes that restore at different moments would then differ.
-    static void requireBump(long bump, String tenant, long restored, long highest, String advice)
-            throws IOException {
-        long gap = highest - restored;
-        if (bump > 0 && bump <= gap) {
-            throw new IOException(
-                    "--bump-revision %d is too small: it must be more than %d, because tenant %s is restored at revision %d but had already reached revision %d. To keep the same margin above that revision, pass --bump-revision %d%s."
-                            .formatted(bump, gap, tenant, restored, highest, gap + bump, advice));
         }
     }
 
@@ -401,7 +392,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                         .followOnce();
                     }
                     highest =
-                            bump == 0
+                            raising.amount() == 0
                                     ? 0
                                     : Math.max(
                                             archive.tenant(saved).highestRevision(),
@@ -414,6 +405,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                 .formatted(name, importer.revision()));
             }
             long gap = highest - importer.revision();
+            long bump = raising.amount(gap);
             boolean tooSmall = bump > 0 && bump <= gap;
             if (tooSmall) {
                 progress.warn(

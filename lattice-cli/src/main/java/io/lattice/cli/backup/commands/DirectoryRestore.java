@@ -1,5 +1,7 @@
 package io.lattice.cli.backup.commands;
 
+import io.lattice.statemachine.keyspace.Revision;
+import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import io.lattice.cli.backup.restore.Archive;
@@ -69,7 +71,7 @@ final class DirectoryRestore {
     }
 
     /// Restores into a directory, and returns the lines that say what was done.
-    List<String> into(Path directory, long bump) throws IOException {
+    List<String> into(Path directory, BumpOptions raising) throws IOException {
         List<String> saved = archive.tenants(null);
         List<String> lost = TimelineRoster.lostTenants(archive.store(), saved);
         requireSkipped(lost);
@@ -89,6 +91,11 @@ final class DirectoryRestore {
         List<NameRecord> formerOwners = formerOwners(restores);
         for (Found found : restores.values()) {
             placeWithOwner(found, catalog, planned != null);
+            if (found.saved.highestRevision() <= Revision.EMPTY) {
+                // It has never had a key. With a raised revision, nothing could be imported into
+                // it.
+                found.restore.keepRevision();
+            }
         }
         if (byGroup.isEmpty()) {
             throw new IOException(
@@ -104,7 +111,7 @@ final class DirectoryRestore {
             }
             byGroup.keySet().retainAll(choice.groups);
         }
-        requireBump(restores.values(), bump);
+        long bump = chooseBump(restores.values(), raising);
         reportAbsent(saved, restores.values(), catalog, hasCatalog);
         boolean copy =
                 choice.singleGroup
@@ -124,7 +131,8 @@ final class DirectoryRestore {
                         "%s to group %s in %s%s"
                                 .formatted(
                                         BackupRestoreCommand.describe(
-                                                restore, followed.isEmpty() ? bump : 0),
+                                                restore,
+                                                followed.isEmpty() ? restore.ownBump(bump) : 0),
                                         group.getKey(),
                                         directory,
                                         followed.isEmpty()
@@ -208,8 +216,8 @@ final class DirectoryRestore {
         }
     }
 
-    /// Checks the tenant that needs the largest bump.
-    private void requireBump(Collection<Found> restores, long bump) throws IOException {
+    /// Returns the amount that suits the tenant which needs the largest.
+    private long chooseBump(Collection<Found> restores, BumpOptions raising) throws IOException {
         Set<Restore> placed = new HashSet<>();
         byGroup.values().forEach(placed::addAll);
         Found furthest =
@@ -219,14 +227,19 @@ final class DirectoryRestore {
                                 Comparator.comparingLong(found ->
                                         found.saved.highestRevision() - found.restore.revision()))
                         .orElse(null);
-        if (furthest != null) {
-            BackupRestoreCommand.requireBump(
-                    bump,
-                    furthest.restore.timeline().tenant(),
-                    furthest.restore.revision(),
-                    furthest.saved.highestRevision(),
-                    ", on every node. If the restored group is running already, start this node with empty directories instead");
+        if (furthest == null) {
+            return raising.amount();
         }
+        long restored = furthest.restore.revision();
+        long highest = furthest.saved.highestRevision();
+        long bump = raising.amount(highest - restored);
+        BumpOptions.requireAbove(
+                bump,
+                furthest.restore.timeline().tenant(),
+                restored,
+                highest,
+                ", on every node. If the restored group is running already, start this node with empty directories instead");
+        return bump;
     }
 
     private List<String> wanted(List<String> saved, List<String> lost) throws IOException {

@@ -1,5 +1,10 @@
 package io.lattice.cli.backup.restore;
 
+import java.util.stream.Collectors;
+import java.util.Set;
+import java.time.Instant;
+import io.lattice.proto.admin.ListTenantsRequest;
+import io.lattice.proto.admin.UpdateTenantRequest;
 import io.grpc.Status;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
@@ -47,6 +52,11 @@ public final class Importer {
     private static final Duration OPEN_WAIT = Duration.ofSeconds(5);
 
     private static final Duration OPEN_PAUSE = Duration.ofMillis(100);
+
+    /// How long the finding that a standby's original has stopped holds, and how often it is renewed.
+    private static final Duration STOPPED_VALIDITY = Duration.ofMinutes(5);
+
+    private static final Duration STOPPED_RENEWAL = Duration.ofMinutes(1);
 
     private final EtcdClient cluster;
     private final String tenant;
@@ -104,9 +114,7 @@ public final class Importer {
         }
         AccessStatus access;
         try {
-            access =
-                    cluster.admin(admin ->
-                            admin.describeAccess(DescribeAccessRequest.getDefaultInstance()));
+            access = access();
         } catch (EtcdException e) {
             // A version without this call revokes nothing.
             if (e.hasCode(Status.Code.UNIMPLEMENTED)) {
@@ -118,6 +126,50 @@ public final class Importer {
                         && Collections.disjoint(certificates, access.getReservedList()))
                 && Collections.disjoint(
                         certificates, document().getIdentities().getCertificatesList());
+    }
+
+    AccessStatus access() throws IOException, InterruptedException {
+        return cluster.admin(
+                admin -> admin.describeAccess(DescribeAccessRequest.getDefaultInstance()));
+    }
+
+    /// Returns the identities that any tenant of the cluster lists.
+    Set<String> listedIdentities() throws IOException, InterruptedException {
+        return cluster
+                .admin(admin -> admin.listTenants(ListTenantsRequest.getDefaultInstance()))
+                .getTenantsList()
+                .stream()
+                .flatMap(it -> it.getDocument().getIdentities().getCertificatesList().stream())
+                .collect(Collectors.toSet());
+    }
+
+    /// Takes identities off the tenant, and revokes those that nothing else lists.
+    void revoke(Set<String> identities) throws IOException, InterruptedException {
+        UpdateTenantRequest request =
+                UpdateTenantRequest.newBuilder().setName(tenant).addAllRevoke(identities).build();
+        var _ = cluster.admin(admin -> admin.updateTenant(request));
+    }
+
+    /// Stores whether the standby's original has just been found to take no writes. The next segment clears that.
+    void noteOriginal(boolean stopped) throws IOException, InterruptedException {
+        String position = residence().getPosition();
+        if (stopped ? !wasStoppedWithin(STOPPED_RENEWAL) : Point.stoppedSecondOf(position) != 0) {
+            send(Point.withStoppedSecond(position, stopped ? Instant.now().getEpochSecond() : 0));
+        }
+    }
+
+    /// Returns whether the tenant is a standby whose original may still take writes. The copy of a tenant that
+    /// replicates from an etcd never accepts writes itself, so it cannot compete.
+    public boolean mayCompeteWithOriginal() {
+        return isStandby()
+                && TimelineId.importedBy(residence()) != null
+                && Point.followedSourceOf(residence().getPosition()).isEmpty()
+                && !wasStoppedWithin(STOPPED_VALIDITY);
+    }
+
+    private boolean wasStoppedWithin(Duration time) {
+        long second = Point.stoppedSecondOf(residence().getPosition());
+        return Math.abs(Instant.now().getEpochSecond() - second) <= time.toSeconds();
     }
 
     /// Says whether the opened tenant serves clients. Its imported users may deny the caller that knowledge.
@@ -191,6 +243,19 @@ public final class Importer {
                             .formatted(
                                     tenant,
                                     known.isEmpty() ? "data of its own" : "a copy of " + known));
+        }
+    }
+
+    /// Raises the revision of a tenant that has never stored anything, by importing an empty history. It completes an
+    /// interrupted call with the same source, and leaves any other tenant as it is.
+    public void raiseIfUnused(String source, long bump) throws IOException, InterruptedException {
+        String known = residence().getSource();
+        if (known.isEmpty() ? state.getEmpty() : known.equals(source) && isArriving()) {
+            step(
+                    ImportStep.newBuilder()
+                            .setArrive(ImportStep.Arrive.newBuilder().setSource(source)));
+            add(HistoryExport.boundary(Revision.EMPTY, Revision.NEVER_COMPACTED), "");
+            open(bump);
         }
     }
 

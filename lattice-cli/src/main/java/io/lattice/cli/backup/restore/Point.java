@@ -15,7 +15,7 @@ record Point(long sequence, long revision) {
 
     private static final Pattern FORM =
             Pattern.compile(
-                    "(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?(?: follows (.+))?");
+                    "(\\d{1,18})-(\\d{1,19})(?: setback (\\d{1,18})-(\\d{1,18})-(\\d{1,18}))?(?: stopped (\\d{1,18}))?(?: follows (.+))?");
 
     static Point endOf(ObjectName name) {
         return new Point(name.sequence(), name.revision());
@@ -54,7 +54,23 @@ record Point(long sequence, long revision) {
     /// Returns the name of the etcd that [#asPosition] has recorded, or an empty string.
     static String followedSourceOf(String position) {
         Matcher parts = FORM.matcher(position);
-        return parts.matches() ? Strings.nullToEmpty(parts.group(6)) : "";
+        return parts.matches() ? Strings.nullToEmpty(parts.group(7)) : "";
+    }
+
+    /// Returns a position that also says when the original was last found to take no writes.
+    ///
+    /// @param second that time, or 0 if it takes writes
+    static String withStoppedSecond(String position, long second) {
+        String followed = followedSourceOf(position);
+        return position.replaceFirst(" (stopped|follows) .*", "")
+                + (second == 0 ? "" : " stopped " + second)
+                + (followed.isEmpty() ? "" : " follows " + followed);
+    }
+
+    /// Returns the time that [#withStoppedSecond] has recorded, or 0.
+    static long stoppedSecondOf(String position) {
+        Matcher parts = FORM.matcher(position);
+        return parts.matches() && parts.group(6) != null ? Long.parseLong(parts.group(6)) : 0;
     }
 
     /// Returns the setback that [#asPosition] has recorded, if there is one.

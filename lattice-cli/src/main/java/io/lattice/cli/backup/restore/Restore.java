@@ -43,6 +43,8 @@ public final class Restore {
     private final Point point;
     private @Nullable Provenance provenance;
     private @Nullable String recipientId;
+
+    private boolean keepsRevision;
     private @Nullable BackupMark mark;
 
     /// The timeline whose end the restored cluster is known to have seen.
@@ -147,6 +149,16 @@ public final class Restore {
     /// Makes the restored data belong to the tenant with an id, whoever has written it.
     public void giveTo(String id) {
         recipientId = id;
+    }
+
+    /// Exempts the tenant from raising the revision.
+    public void keepRevision() {
+        keepsRevision = true;
+    }
+
+    /// Returns the amount by which this tenant's revision is raised if a restore raises by `bump`.
+    public long ownBump(long bump) {
+        return keepsRevision ? 0 : bump;
     }
 
     /// Keeps the restored cluster from succeeding the backup's owner by itself.
@@ -318,7 +330,7 @@ public final class Restore {
         state =
                 KeyspaceRestore.raised(
                         state.compactedAt(Math.min(state.compactRevision(), readable)),
-                        followed.isEmpty() ? bump : 0);
+                        followed.isEmpty() ? ownBump(bump) : 0);
         String ownerId = recipientId != null ? recipientId : tenantId();
         state =
                 state.withResidence(Residence.newBuilder().setTenantId(ownerId).build())

@@ -1,22 +1,17 @@
 package io.lattice.cli.backup.restore;
 
 import io.lattice.cli.client.EtcdException;
-import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.audit.Sentences;
-import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.server.backup.format.ErasureMark;
 import io.lattice.server.backup.format.Link;
 import io.lattice.server.backup.format.ObjectName;
-import io.lattice.server.backup.format.Owners;
 import io.lattice.server.backup.format.Segments;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineCoverage;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.server.backup.objects.BadObjectException;
 import io.lattice.server.backup.objects.FileFailures;
-import io.lattice.server.catalog.RestoredCatalog;
-import io.lattice.server.recovery.SavedData;
 import io.lattice.server.recovery.StandbyAge;
 import io.lattice.server.time.Moments;
 import io.lattice.statemachine.txn.Refusal;
@@ -29,8 +24,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a tenant that holds a copy of a backup up to date with that backup's new segments. Its
@@ -51,6 +44,7 @@ public final class Standby {
     private final TimelineId timeline;
     private final boolean chosen;
     private final PrintWriter out;
+    private final OriginalCluster original;
 
     /// The last segment that this process has imported.
     private ObjectName.@Nullable Segment imported;
@@ -62,9 +56,6 @@ public final class Standby {
 
     /// Whether the last report has found the standby stalled.
     private boolean stalled;
-
-    /// The saved catalog whose revocations were last compared with the tenant.
-    private @Nullable SavedData comparedCatalog;
 
     /// A problem that waiting does not solve.
     private static final class StuckException extends IOException {
@@ -93,6 +84,7 @@ public final class Standby {
         this.importer = importer;
         this.timeline = Objects.requireNonNull(TimelineId.importedBy(importer.residence()));
         this.out = out;
+        this.original = new OriginalCluster(archive, importer, timeline, out);
     }
 
     /// Follows the backup until the tenant is promoted. It outlasts outages of the backup's location
@@ -111,10 +103,10 @@ public final class Standby {
                 }
                 if (polls % POLLS_PER_TIMELINE_CHECK == 0 || !reported.isEmpty()) {
                     requireCurrentTimeline();
-                    reportRevocations();
                 }
                 if (System.nanoTime() - ageDueNanos >= 0) {
                     reportAge();
+                    checkOriginal();
                     ageDueNanos = System.nanoTime() + AGE_PAUSE.toNanos();
                 }
                 healthyNanos = System.nanoTime();
@@ -148,38 +140,15 @@ public final class Standby {
             return false;
         }
         requireCurrentTimeline();
-        reportRevocations();
         reportAge();
+        checkOriginal();
         return true;
     }
 
-    /// Warns if the tenant lists certificates that its original has revoked since. A promotion would admit them.
-    private void reportRevocations() throws InterruptedException {
-        try {
-            Owners owners = Owners.list(archive.store());
-            SavedData newest =
-                    SavedData.find(
-                            archive.store(),
-                            StandaloneManifest.CATALOG,
-                            "",
-                            archive.selection().displaced(owners));
-            if (newest == null || newest.equals(comparedCatalog)) {
-                return;
-            }
-            RestoredCatalog catalog = archive.newestCatalog();
-            Set<String> revoked =
-                    new TreeSet<>(importer.document().getIdentities().getCertificatesList());
-            revoked.retainAll(catalog == null ? Set.of() : catalog.revoked());
-            comparedCatalog = newest;
-            if (!revoked.isEmpty()) {
-                out.printf(
-                        "lattice: warning: the original cluster has revoked the client certificates %s, but the standby tenant %2$s still lists them. Change its certificates with `lattice tenant set %2$s --identity`.%n",
-                        VisibleText.line(String.join(", ", revoked)), importer.tenant());
-            }
-        } catch (IOException e) {
-            out.println(
-                    "lattice: warning: cannot check which client certificates the original cluster has revoked. The standby keeps following the backup, and repeats the check. If it keeps failing, check the certificates yourself before you promote the standby. Cause: "
-                            + e.getMessage());
+    /// Stores what a promotion has to know about the original.
+    private void checkOriginal() throws IOException, InterruptedException {
+        if (importer.isArriving()) {
+            importer.noteOriginal(original.hasStopped(Objects.requireNonNull(imported)));
         }
     }
 
@@ -208,7 +177,7 @@ public final class Standby {
                     && isEndedBy(erasure)
                     && isStillArriving()) {
                 throw new StuckException(
-                        "%s. The standby %s keeps its data at revision %d. Erase it too with `lattice tenant erase`, or promote it with `lattice tenant promote`."
+                        "%s. The standby %s keeps its data at revision %d. Erase it too with `lattice tenant erase`, or promote it with `lattice tenant promote --force`."
                                 .formatted(
                                         erasure.describe(), importer.tenant(), importer.revision()),
                         null);
@@ -328,7 +297,7 @@ public final class Standby {
 
     private StuckException stuck(String problem, @Nullable Exception cause) {
         return new StuckException(
-                "%s. The standby %s stays at revision %d, and can still be promoted. To replace its data with the newest point of the backup, run `lattice backup follow` once with --start-over."
+                "%s. The standby %s stays at revision %d, and can still be promoted with --force. To replace its data with the newest point of the backup, run `lattice backup follow` once with --start-over."
                         .formatted(
                                 Sentences.clause(problem), importer.tenant(), importer.revision()),
                 cause);

@@ -94,6 +94,18 @@ public record TimelineCoverage(String timeline, long sequence, long second, bool
                 .collect(Collectors.groupingBy(TimelineCoverage::timeline));
     }
 
+    /// Returns whether a report that names a timeline was made in or after a second.
+    public static boolean isReportedSince(ObjectStore store, String timeline, long second)
+            throws IOException {
+        for (Report report : newest(list(store))) {
+            if (report.second >= second
+                    && report.read(store).stream().anyMatch(it -> it.timeline.equals(timeline))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Deletes the reports that are replaced, or older than a second.
     public static void prune(ObjectStore store, long oldestSecond) throws IOException {
         List<Report> reports = list(store);
