@@ -1,10 +1,11 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.backup.objects.FolderCheck;
 import io.lattice.server.catalog.ConfiguredIdentities;
-import java.io.IOException;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         try {
             if (valuesOnly) {
@@ -67,7 +68,8 @@ final class ConfigCheckCommand implements Callable<Integer> {
         }
     }
 
-    private void requireConsistent(LatticeConfig config) throws ConfigException {
+    private void requireConsistent(LatticeConfig config)
+            throws ConfigException, InterruptedException {
         List<ConfigException.Problem> problems = new ArrayList<>(config.contradictions());
         try {
             ConfiguredIdentities.requireEnforceable(config);
@@ -84,6 +86,12 @@ final class ConfigCheckCommand implements Callable<Integer> {
                             "backup.s3_credentials_path",
                             "the file has no usable credentials (%s). It needs a section [default] with aws_access_key_id and aws_secret_access_key."
                                     .formatted(unusable)));
+        }
+        String unwritable =
+                new FolderCheck(config.backup().to())
+                        .writingProblemOfNode(config.paths().dataDir());
+        if (!unwritable.isEmpty()) {
+            problems.add(new ConfigException.Problem(file.toString(), "backup.to", unwritable));
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

@@ -14,6 +14,7 @@ import io.lattice.server.backup.objects.ObjectStore;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.time.Durations;
 import io.lattice.server.time.Moments;
+import io.lattice.statemachine.mvcc.TimeMarks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -86,7 +87,7 @@ final class BackupPruneCommand implements Callable<Integer> {
         try (Archive archive = source.open(environment)) {
             List<TenantArchive> tenants = Task.map(archive.tenants(tenant), archive::tenant);
             Duration kept = timelineId == null ? retention(archive.owners()) : null;
-            long oldestSecond = kept == null ? Long.MIN_VALUE : oldestSecond(kept);
+            long oldestSecond = kept == null ? Long.MIN_VALUE : oldestSecond(archive.store(), kept);
             List<Cut> cuts = new ArrayList<>();
             for (TenantArchive saved : tenants) {
                 cuts.addAll(
@@ -206,14 +207,35 @@ final class BackupPruneCommand implements Callable<Integer> {
     }
 
     /// Returns the earliest time that stays restorable, and prints it.
-    private long oldestSecond(Duration kept) {
-        long oldest = Instant.now().minus(kept).getEpochSecond();
+    private long oldestSecond(ObjectStore store, Duration kept) {
+        long oldest = now(store).minus(kept).getEpochSecond();
         spec.commandLine()
                 .getOut()
                 .printf(
                         "The retention is %s: every point since %s stays restorable.%n",
                         Durations.format(kept), Moments.format(oldest));
         return oldest;
+    }
+
+    /// Returns this machine's time, unless it is well ahead of the location's.
+    private Instant now(ObjectStore store) {
+        Instant own = Instant.now();
+        PrintWriter err = spec.commandLine().getErr();
+        try {
+            Instant stored = store.clock();
+            if (stored != null
+                    && TimeMarks.isFuture(own.getEpochSecond(), stored.getEpochSecond())) {
+                err.println(
+                        "lattice: warning: this machine's clock is ahead of the backup location's, so the location's time is used. Synchronize the clocks.");
+                return stored;
+            }
+        } catch (IOException e) {
+            // The location may be full, and this command is the remedy.
+            err.println(
+                    "lattice: warning: this machine's clock is not compared with the backup location's: "
+                            + e.getMessage());
+        }
+        return own;
     }
 
     private Duration retention(Owners owners) throws IOException {

@@ -91,9 +91,16 @@ final class Expiry {
 
         Map<String, Long> clocks = new HashMap<>(Map.of("this node", own));
         voters.byNode().forEach((id, node) -> clocks.put("node " + id, node.getSecond()));
-        Instant stored = store.clock();
-        if (stored != null) {
-            clocks.put("the backup location", stored.getEpochSecond());
+        try {
+            Instant stored = store.clock();
+            if (stored != null) {
+                clocks.put("the backup location", stored.getEpochSecond());
+            }
+        } catch (IOException e) {
+            if (voters.byNode().size() < 2) {
+                throw e;
+            }
+            LOG.debug("the location may be full, so only the voters' clocks are compared", e);
         }
         Map.Entry<String, Long> earliest =
                 Collections.min(clocks.entrySet(), Map.Entry.comparingByValue());
