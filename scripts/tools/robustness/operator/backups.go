@@ -54,7 +54,7 @@ func (o *Operator) checkBackup() error {
 	if err := o.save(); err != nil {
 		return err
 	}
-	return o.withCopy(false, []string{"--single-group"}, func(spare *site.Node) error {
+	return o.withCopy(site.Settings{}, []string{"--single-group"}, func(spare *site.Node) error {
 		err := o.check(spare)
 		if breach, is := errors.AsType[*Breach](err); is && breach.Promise == private {
 			return err

@@ -13,11 +13,11 @@ import (
 )
 
 // withCopy runs a second cluster of one node while use is called. It is restored with the options, or empty without any.
-// The configuration of a restored one is open, so that only its revocations keep former clients out.
-func (o *Operator) withCopy(sharesBackup bool, options []string, use func(*site.Node) error) error {
+func (o *Operator) withCopy(settings site.Settings, options []string, use func(*site.Node) error) error {
 	spare := o.site.Add("spare")
 	nodes := []*site.Node{spare}
-	err := spare.Configure(site.Settings{First: nodes, Backup: sharesBackup, Open: options != nil})
+	settings.First = nodes
+	err := spare.Configure(settings)
 	if err == nil && options != nil {
 		err = o.restore(nodes, options...)
 	}
@@ -49,7 +49,8 @@ func (o *Operator) drillWith(singleGroup, sharesBackup bool) error {
 	}
 	o.note("drill", "%s%s", option, sharing(sharesBackup))
 	victim := pick(o, o.in(second))
-	return o.withCopy(sharesBackup, []string{option}, func(spare *site.Node) error {
+	// The copy's configuration is open, so that only its revocations keep former clients out.
+	return o.withCopy(site.Settings{Backup: sharesBackup, Open: true}, []string{option}, func(spare *site.Node) error {
 		if err := o.useCopy(spare, sharesBackup, hosted...); err != nil {
 			return err
 		}
@@ -124,7 +125,7 @@ func (o *Operator) promote() error {
 	}
 	sharesBackup := o.oneIn(2)
 	o.note("promote", "%s in a second cluster%s", t.name, sharing(sharesBackup))
-	return o.withCopy(sharesBackup, nil, func(spare *site.Node) error {
+	return o.withCopy(site.Settings{Backup: sharesBackup}, nil, func(spare *site.Node) error {
 		if err := o.followAndPromote(spare, t, t, first); err != nil {
 			return err
 		}
