@@ -13,6 +13,9 @@ import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import io.lattice.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
+import io.lattice.proto.etcdserverpb.StatusRequest;
+import io.lattice.proto.etcdserverpb.StatusResponse;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
@@ -68,6 +71,14 @@ final class TxnRelay implements AutoCloseable {
                         AdminGrpc.newStub(node.channel()).describeHistory(request, client);
                     }
                 };
+        var maintenance =
+                new MaintenanceGrpc.MaintenanceImplBase() {
+                    @Override
+                    public void status(
+                            StatusRequest request, StreamObserver<StatusResponse> client) {
+                        MaintenanceGrpc.newStub(node.channel()).status(request, client);
+                    }
+                };
         var lease =
                 new LeaseGrpc.LeaseImplBase() {
                     @Override
@@ -89,6 +100,7 @@ final class TxnRelay implements AutoCloseable {
                 NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
                         .addService(kv)
                         .addService(admin)
+                        .addService(maintenance)
                         .addService(lease)
                         .addService(watch)
                         .build()

@@ -24,6 +24,8 @@ import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RequestOp;
+import io.lattice.proto.etcdserverpb.DefragmentRequest;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.mvccpb.Event;
@@ -36,6 +38,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -475,6 +478,38 @@ class UndoTest {
                         "denied     own/shared\n",
                         "denied     own.readable\n",
                         "keys written: 30,");
+    }
+
+    @Test
+    void anUndoThatDoesNotFitTheQuotaWritesNothing() {
+        TestCluster tight =
+                CLUSTERS.plain(
+                        "tight", new LatticeKind("[limits]\nbackend_quota_bytes = 4194304\n"), 1);
+        NodeClient client = tight.client(0);
+        Random random = new Random(1);
+        byte[] noise = new byte[100_000];
+        for (int i = 0; i < 25; i++) {
+            random.nextBytes(noise);
+            var _ = client.kv(10).put(putOf("noise/" + i, "").setValue(ByteString.copyFrom(noise)).build());
+            var _ = client.kv(10).put(putOf("text/" + i, "x".repeat(noise.length)).build());
+        }
+        var _ = client.kv(10).deleteRange(deleteOf("noise/").getRequestDeleteRange());
+        var _ = client.kv(10).deleteRange(deleteOf("text/").getRequestDeleteRange());
+        long last = client.revision();
+        // Until it is flushed, the text counts with its full size.
+        var _ =
+                MaintenanceGrpc.newBlockingStub(client.channel())
+                        .defragment(DefragmentRequest.getDefaultInstance());
+
+        Command.Result refused = undoAt(tight.clientUrl(0), "--revision=" + (last - 1), "--yes");
+        long afterRefusal = client.revision();
+        Command.Result compressible = undoAt(tight.clientUrl(0), "--revision=" + last, "--yes");
+
+        assertThat(refused.exit()).isEqualTo(1);
+        assertThat(refused.err())
+                .contains("does not fit", "lattice tenant set default --stored-bytes 7MiB");
+        assertThat(afterRefusal).isEqualTo(last);
+        assertThat(compressible.orThrow().out()).contains("keys written: 25,");
     }
 
     private static void assertFails(int exit, String message, String... options) {

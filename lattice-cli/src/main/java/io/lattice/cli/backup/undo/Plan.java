@@ -7,6 +7,7 @@ import io.lattice.cli.terminal.Progress;
 import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.console.UndoPlanView;
 import io.lattice.proto.console.UndoResult;
+import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ public final class Plan implements AutoCloseable {
 
     private final StepFile steps;
     private final Recreations recreations;
+    private final QuotaCheck quota;
 
     /// What became of the writes.
     private final StepFile result;
@@ -50,6 +52,7 @@ public final class Plan implements AutoCloseable {
             @Nullable String warning,
             StepFile steps,
             Recreations recreations,
+            QuotaCheck quota,
             Path workDirectory)
             throws IOException {
         this.cluster = cluster;
@@ -58,6 +61,7 @@ public final class Plan implements AutoCloseable {
         this.warning = warning;
         this.steps = steps;
         this.recreations = recreations;
+        this.quota = quota;
         this.result = new StepFile(workDirectory);
     }
 
@@ -83,6 +87,7 @@ public final class Plan implements AutoCloseable {
         UndoPlanView.Builder summary =
                 UndoPlanView.newBuilder()
                         .setTitle(title)
+                        .setRefusal(quota.refusal())
                         .setWrites(writes())
                         .setRestores(steps.count(Verdict.RESTORE::equals))
                         .setReverts(steps.count(Verdict.REVERT::equals))
@@ -111,6 +116,8 @@ public final class Plan implements AutoCloseable {
     }
 
     /// Prints and returns the [#summary].
+    ///
+    /// @throws IOException if the plan does not fit the tenant's quota
     public UndoPlanView summarize(PrintWriter out) throws IOException, InterruptedException {
         UndoPlanView summary = summary();
         out.println("lattice: " + title);
@@ -125,6 +132,7 @@ public final class Plan implements AutoCloseable {
         if (summary.getPartsCount() == 0) {
             out.println("  no keys are affected");
         }
+        requireNo(summary.getRefusal());
         if (writes() > 0) {
             out.println("lattice: if this undo is interrupted, run it again with " + option);
         }
@@ -134,8 +142,16 @@ public final class Plan implements AutoCloseable {
         return summary;
     }
 
+    private static void requireNo(String refusal) throws IOException {
+        if (!refusal.isEmpty()) {
+            throw new IOException(refusal);
+        }
+    }
+
     /// Writes the plan. That is not atomic.
     public void write(Progress progress) throws IOException, InterruptedException {
+        // Others may have used up the space since the user has read the plan.
+        requireNo(quota.refusal());
         progress.begin("writing", writes());
         try {
             recreations.begin(steps);
@@ -143,11 +159,14 @@ public final class Plan implements AutoCloseable {
                     .sendAll(steps.read(Verdict::isWrite));
         } catch (EtcdException e) {
             throw new IOException(
-                    "the undo stopped after %d of %d keys: %s. Fix the cause, and run the undo again with %s."
+                    "the undo stopped after %d of %d keys: %s. %s, and run the undo again with %s."
                             .formatted(
                                     result.count(_ -> true),
                                     writes(),
                                     Sentences.clause(e.getMessage()),
+                                    e.is(Refusal.NO_SPACE)
+                                            ? "Do not compact, because that discards the old values. Raise the quota as docs/free-space.md describes"
+                                            : "Fix the cause",
                                     option),
                     e);
         }

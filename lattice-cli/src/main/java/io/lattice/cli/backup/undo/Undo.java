@@ -250,7 +250,8 @@ public final class Undo {
             String option =
                     (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;
             String warning = later == null ? null : later.warning();
-            return new Plan(cluster, title, option, warning, steps, recreations, workDirectory);
+            QuotaCheck quota = new QuotaCheck(cluster, tenant, steps);
+            return new Plan(cluster, title, option, warning, steps, recreations, quota, workDirectory);
         } catch (IOException | InterruptedException | RuntimeException e) {
             steps.close();
             throw e;

@@ -53,11 +53,12 @@ export function UndoDialog({ revision, prefix, filtered, onClose }) {
       </button>
     </p>
     ${leased && html`<${Notice} tone="warn">Writing keys with an active lease can break locks and elections.<//>`}
-    ${data.warning && html`<${Notice} tone="warn">${sentence(data.warning)}<//>`}`;
+    ${data.warning && html`<${Notice} tone="warn">${sentence(data.warning)}<//>`}
+    <${Failure} error=${data.refusal && { message: data.refusal }} retry=${plan.reload} />`;
   return html`
     <${Dialog}
       title="Undo revision ${revision}"
-      confirm=${!result && plan.data?.writes && capitalized(effectOf(plan.data))}
+      confirm=${!result && plan.data?.writes && !plan.data.refusal && capitalized(effectOf(plan.data))}
       danger=${Boolean(plan.data?.deletes)}
       busy=${action.busy}
       onConfirm=${() => action.run(async () => setResult(await call("undo", { id: plan.data.id })))}
