@@ -66,6 +66,9 @@ final class ConsoleCalls {
     private final LoadSampler sampler;
     private final @Nullable Edits edits;
 
+    /// The cluster's name, or empty until a status has named it.
+    private volatile String clusterName;
+
     /// Creates the calls.
     ///
     /// @param edits null if the console is read-only
@@ -77,6 +80,7 @@ final class ConsoleCalls {
             Nodes nodes,
             @Nullable Edits edits) {
         this.session = session;
+        this.clusterName = session.getCluster();
         this.binding = binding;
         this.reads = reads;
         this.cluster = cluster;
@@ -93,7 +97,7 @@ final class ConsoleCalls {
         }
         responses.accept(
                 switch (name) {
-                    case "session" -> session.toBuilder().setTenant(binding.tenant()).build();
+                    case "session" -> session.toBuilder().setCluster(clusterName).setTenant(binding.tenant()).build();
                     case "status" -> status();
                     case "browse" -> reads.browse(parse(json, BrowseRequest.newBuilder()).build());
                     case "search" -> reads.search(parse(json, SearchRequest.newBuilder()).build());
@@ -147,6 +151,9 @@ final class ConsoleCalls {
     private ClusterView status() throws IOException {
         ClusterView status = ClusterSurvey.of(nodes);
         binding.bindTo(status.getTenant());
+        if (clusterName.isEmpty()) {
+            clusterName = status.getCluster();
+        }
         return status;
     }
 

@@ -99,7 +99,7 @@ public final class ConsoleCommand implements Callable<Integer> {
                 Edits edits = new Edits(cluster, plans)) {
             cluster.requireOneCluster();
             ConsoleSession session = session(address, survey(nodes));
-            TenantBinding binding = new TenantBinding(cluster);
+            TenantBinding binding = new TenantBinding(cluster, nodes);
             binding.bindTo(session.getTenant());
             binding.attempt();
             KeyReads reads = new KeyReads(cluster, address);

@@ -2,6 +2,7 @@ package io.lattice.cli.console;
 
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
+import io.lattice.cli.inspect.Nodes;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.DescribeHistoryRequest;
 import java.io.IOException;
@@ -9,16 +10,18 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps the console's client with the first tenant that the cluster names for it. Thread-safe.
+/// Keeps all of the console's calls with the first tenant that the cluster names for it. Thread-safe.
 final class TenantBinding {
     private static final Logger LOG = LoggerFactory.getLogger(TenantBinding.class);
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
 
     private final EtcdClient cluster;
+    private final Nodes nodes;
     private volatile String tenant = "";
 
-    TenantBinding(EtcdClient cluster) {
+    TenantBinding(EtcdClient cluster, Nodes nodes) {
         this.cluster = cluster;
+        this.nodes = nodes;
     }
 
     /// Returns the tenant's name, or an empty string while it is unknown.
@@ -30,6 +33,7 @@ final class TenantBinding {
     synchronized void bindTo(String name) {
         if (tenant.isEmpty()) {
             cluster.stayWith(name);
+            nodes.stayWith(name);
             tenant = name;
         }
     }

@@ -60,6 +60,9 @@ public final class Nodes implements AutoCloseable {
 
     private volatile int clusterNodes;
 
+    /// The tenant of [#stayWith], or empty. Guarded by this.
+    private String tenant = "";
+
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /// The way to one node.
@@ -119,11 +122,17 @@ public final class Nodes implements AutoCloseable {
 
     private synchronized void add(URI endpoint) throws IOException {
         if (!clients.containsKey(endpoint)) {
-            clients.put(
-                    endpoint,
-                    new EtcdClient(
-                            (severalClusters ? address.unpinned() : address).only(endpoint)));
+            EtcdClient client =
+                    new EtcdClient((severalClusters ? address.unpinned() : address).only(endpoint));
+            client.stayWith(tenant);
+            clients.put(endpoint, client);
         }
+    }
+
+    /// Names a tenant in all further calls to any node; see [EtcdClient#stayWith].
+    public synchronized void stayWith(String name) {
+        tenant = name;
+        clients.values().forEach(client -> client.stayWith(name));
     }
 
     List<Route> routes() {

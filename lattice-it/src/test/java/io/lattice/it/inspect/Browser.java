@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -52,6 +53,15 @@ final class Browser implements AutoCloseable {
 
     void open(String url) {
         driver.get(url);
+    }
+
+    /// Opens a page in a second tab, and returns to the first once the page shows a text.
+    void visitInAnotherTab(String url, String text) {
+        String first = driver.getWindowHandle();
+        driver.switchTo().newWindow(WindowType.TAB).get(url);
+        see(text);
+        driver.close();
+        driver.switchTo().window(first);
     }
 
     /// Sets the size of the page, and chooses a theme.

@@ -50,6 +50,7 @@ record ConsoleProcess(Process process, URI link) implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroyForcibly();
+        // Another console may need the port.
+        var _ = process.destroyForcibly().onExit().join();
     }
 }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
+import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.LatticeKind;
+import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.tenant.Certified;
 import java.io.IOException;
@@ -74,11 +76,7 @@ class ReassignedCertificateTest {
         operator.lattice("tenant create first --identity=owner").orThrow();
         etcdctl("put secret private");
         etcdctl("del secret");
-        try (ConsoleProcess console =
-                ConsoleProcess.start(
-                        grown.cluster(),
-                        CLUSTERS.directory("console.log"),
-                        owner.presenting("--write"))) {
+        try (ConsoleProcess console = start(owner, "console.log", "--write")) {
             assertThat(call(console, "plan-undo", "{\"revision\": 3}").body())
                     .contains("tenant first");
             operator.lattice("tenant set first --identity=nobody").orThrow();
@@ -86,9 +84,51 @@ class ReassignedCertificateTest {
 
             assertThat(call(console, "undo", "{\"id\": 1}").body())
                     .contains("may not use the tenant");
-            assertThat(call(console, "browse", "{}").body()).contains("may not use the tenant");
+            for (String name : List.of("browse", "status", "watchers")) {
+                assertThat(call(console, name, "{}").body()).contains("may not use the tenant");
+            }
         }
         assertThat(etcdctl("get secret")).isEmpty();
+    }
+
+    @Test
+    void theDialogOfAnEarlierConsoleDoesNotWriteThroughItsSuccessor() throws Exception {
+        Certified left = Certified.issue(grown, "left");
+        Certified right = Certified.issue(grown, "right");
+        operator.lattice("tenant create left --identity=left").orThrow();
+        operator.lattice("tenant create right --identity=right").orThrow();
+        left.etcdctl("put /app/key left").orThrow();
+        right.etcdctl("put /app/key right").orThrow();
+        String options = "--write --port=" + Ports.free();
+        try (Browser browser = new Browser(CLUSTERS.directory("profile"))) {
+            try (ConsoleProcess first = start(left, "left.log", options)) {
+                browser.open(first.link().toString());
+                browser.open(first.origin() + "/#/keys?folder=/app/");
+                browser.click("button", "Delete all keys");
+                browser.see("It has 1 key", "Tenant left");
+            }
+            try (ConsoleProcess second = start(right, "right.log", options)) {
+                browser.visitInAnotherTab(second.link().toString(), "· right");
+
+                browser.click("dialog button", "Delete 1 key");
+
+                Await.until(
+                        "the dialog shows the refusal",
+                        GrownCluster.LIMIT,
+                        () ->
+                                browser.run("return document.querySelector('dialog').innerText")
+                                        .toString()
+                                        .contains("access token"));
+                browser.see("· left");
+            }
+        }
+        assertThat(right.etcdctl("get /app/key").orThrow().out()).contains("right");
+    }
+
+    private static ConsoleProcess start(Certified client, String log, String options)
+            throws IOException {
+        return ConsoleProcess.start(
+                grown.cluster(), CLUSTERS.directory(log), client.presenting(options));
     }
 
     @Test
@@ -99,11 +139,8 @@ class ReassignedCertificateTest {
                 List.of("user add root:secret", "user add user --no-password", "auth enable")) {
             user.etcdctl(words).orThrow();
         }
-        try (ConsoleProcess console =
-                ConsoleProcess.start(
-                        grown.cluster(),
-                        CLUSTERS.directory("user-console.log"),
-                        user.presenting("--write"))) {
+        try (ConsoleProcess console = start(user, "user-console.log", "--write");
+                Browser browser = new Browser(CLUSTERS.directory("user-profile"))) {
             assertThat(call(console, "status", "{}").body()).contains("permission denied");
             // If the question at the start has timed out, the console repeats it before a read.
             grown.await(
@@ -112,6 +149,8 @@ class ReassignedCertificateTest {
                         var _ = call(console, "browse", "{}");
                         return call(console, "session", "{}").body().contains("before");
                     });
+            browser.open(console.link().toString());
+            browser.see("before", "Can write");
             operator.lattice("tenant set before --identity=no-user").orThrow();
             operator.lattice("tenant create after --identity=user").orThrow();
 

@@ -3,6 +3,10 @@
 
 const TOKEN = "lattice-token";
 
+// A page keeps the token that it was loaded with. Another tab may store the token of a new console on the same port,
+// which serves another cluster or tenant than the one that this page shows.
+let token;
+
 /** Takes the token out of the link, so that it stays out of bookmarks and screenshots. */
 export function takeToken() {
   const given = /^#token=([0-9a-f]+)$/.exec(location.hash);
@@ -10,6 +14,7 @@ export function takeToken() {
     localStorage.setItem(TOKEN, given[1]);
     history.replaceState(null, "", "#/");
   }
+  token ??= localStorage.getItem(TOKEN) ?? "";
   return Boolean(given);
 }
 
@@ -30,7 +35,7 @@ export async function call(name, request = {}, { signal, onMessage } = {}) {
   try {
     const response = await fetch(`/api/${name}`, {
       method: "POST",
-      headers: { "X-Lattice-Token": localStorage.getItem(TOKEN) ?? "" },
+      headers: { "X-Lattice-Token": token },
       body: JSON.stringify(request),
       signal,
     });

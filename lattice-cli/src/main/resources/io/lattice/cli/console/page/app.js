@@ -58,16 +58,20 @@ function Health({ status }) {
   return html`<a class="health ${tone}" href="#/"><span class="dot" />${word}</a>`;
 }
 
+/** The names are missing while no node responds, and never change once they are known. */
+const loadSession = (signal, previous) =>
+  previous?.cluster && previous.tenant ? previous : call("session", {}, { signal });
+
 function App() {
   const route = useRoute();
   const { theme, other, toggle } = useTheme();
   const main = useRef();
-  const session = useLoad((signal) => call("session", {}, { signal }), []);
+  const session = useLoad(loadSession, [], 3000);
   const status = useLoad((signal) => call("status", {}, { signal }), [], 3000);
   const page = PAGES.find(({ name }) => name === route.page) ?? PAGES[0];
-  const writable = Boolean(session.data?.writable);
-  // The session lacks the names if no node responded at its start.
-  const names = { cluster: status.data?.cluster, tenant: status.data?.tenant };
+  const { cluster, tenant } = session.data ?? {};
+  // A dialog must be able to name the tenant that it changes.
+  const writable = Boolean(session.data?.writable && tenant);
   document.title = `${page.title} · Lattice`;
   return html`
     <button type="button" class="skip" onClick=${() => main.current.focus()}>Skip to the content</button>
@@ -76,7 +80,7 @@ function App() {
         <img src="/icon.svg" alt="" width="30" height="30" />
         <div>
           <strong>Lattice</strong>
-          <small>${status.data?.tenant ? `${status.data.cluster} · ${status.data.tenant}` : "Console"}</small>
+          <small>${[cluster, tenant].filter(Boolean).join(" · ") || "Console"}</small>
         </div>
       </div>
       <nav aria-label="Pages">
@@ -98,8 +102,8 @@ function App() {
     <main ref=${main} tabindex="-1">
       <${Loaded} result=${session}>
         ${() => html`
-          <${Session.Provider} value=${{ ...names, ...session.data }}>
-            <${page.View} params=${route.params} status=${status} writable=${writable} theme=${theme} />
+          <${Session.Provider} value=${session.data}>
+            <${page.View} key=${tenant} params=${route.params} status=${status} writable=${writable} theme=${theme} />
           <//>`}
       <//>
     </main>`;
