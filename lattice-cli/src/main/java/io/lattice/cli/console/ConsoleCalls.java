@@ -38,11 +38,13 @@ import io.lattice.proto.inspect.LeasesResponse;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.UsageRequest;
 import io.lattice.proto.inspect.WatchersRequest;
-import io.lattice.server.time.LocalZone;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Locale;
@@ -115,7 +117,7 @@ final class ConsoleCalls {
                                     parse(json, ChangesQuery.newBuilder()).build(),
                                     CHANGES_MAX);
                     case "moment" ->
-                            moment(parse(json, MomentQuery.newBuilder()).getText().strip());
+                            moment(parse(json, MomentQuery.newBuilder()).build());
                     case "space" ->
                             space(parse(json, UsageRequest.newBuilder()).build(), responses);
                     case "load" -> load(parse(json, LoadQuery.newBuilder()).getBy());
@@ -194,19 +196,22 @@ final class ConsoleCalls {
     }
 
     /// Returns the revision that a number or a time names.
-    private MomentView moment(String text) throws IOException, InterruptedException {
+    private MomentView moment(MomentQuery query) throws IOException, InterruptedException {
+        String text = query.getText().strip();
         Long revision = Longs.tryParse(text);
         if (revision != null && revision > 0) {
             return MomentView.newBuilder().setRevision(revision).build();
         }
         long second;
         try {
-            second = Moments.parse(text, ZonedDateTime.now(LocalZone.of(System.getenv())));
-        } catch (IllegalArgumentException e) {
+            ZoneId zone = query.getZone().isEmpty() ? ZoneOffset.UTC : ZoneId.of(query.getZone());
+            second = Moments.parse(text, ZonedDateTime.now(zone));
+        } catch (IllegalArgumentException | DateTimeException e) {
             throw CallRefusedException.bad("not a usable revision or time: " + e.getMessage(), e);
         }
         return MomentView.newBuilder()
                 .setRevision(RevisionTimes.revisionAt(cluster, second))
+                .setSecond(second)
                 .build();
     }
 }

@@ -123,6 +123,7 @@ public final class ConsoleCommand implements Callable<Integer> {
                 .setVersion(BuildVersion.lattice())
                 .setCluster(found.getCluster())
                 .setTenant(tenant == null ? found.getTenant() : tenant)
+                .setTenantGiven(tenant != null)
                 .addAllEndpoints(address.endpoints().stream().map(URI::getAuthority).toList())
                 .build();
     }

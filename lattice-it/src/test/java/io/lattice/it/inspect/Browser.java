@@ -55,6 +55,10 @@ final class Browser implements AutoCloseable {
         driver.get(url);
     }
 
+    void emulateZone(String zone) {
+        driver.executeCdpCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", zone));
+    }
+
     /// Opens a page in a second tab, and returns to the first once the page shows a text.
     void visitInAnotherTab(String url, String text) {
         String first = driver.getWindowHandle();

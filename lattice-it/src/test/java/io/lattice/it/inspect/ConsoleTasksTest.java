@@ -276,6 +276,43 @@ class ConsoleTasksTest {
     }
 
     @Test
+    void anUndoStaysOpenWhileItWritesAndNamesTheKeysThatItMissed() {
+        data.put("/raced/key", "old");
+        delete("/raced/key");
+        open("changes?prefix=/raced/");
+        browser.see("deleted 1 key");
+        browser.click(".revisions button", "Undo");
+        browser.see("It will restore 1 key");
+        data.put("/raced/key", "theirs");
+        browser.run(
+                """
+                const plain = fetch;
+                const held = new Promise((resolve) => (window.release = resolve));
+                window.fetch = (url, call) => url === "/api/undo" ? held.then(() => plain(url, call)) : plain(url, call);
+                """);
+
+        browser.click("dialog button", "Restore 1 key");
+        browser.see("Writing…");
+        browser.press(Keys.ESCAPE);
+        Object usable = browser.run("return document.querySelectorAll('dialog button:enabled').length");
+        browser.run("release()");
+
+        assertThat(usable).isEqualTo(0L);
+        browser.see("1 key could not be reverted", "because others have changed them");
+        confirm("Close");
+    }
+
+    @Test
+    void aLockIsListedAlthoughItsLeaseIsOnAnotherPage() {
+        var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(0xa).setTTL(600).build());
+        putLeased("/paged/lock/a", 0xa);
+
+        open("leases?from=11");
+
+        browser.see("First page", "/paged/lock", "000000000000000a");
+    }
+
+    @Test
     void foldersMayEndAtColons() {
         data.put("session:eu:1", "v");
         open("space?prefix=session");

@@ -22,6 +22,9 @@ import io.lattice.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -224,6 +227,13 @@ class ConsoleTest {
         browser.see("expected a time such as");
         browser.type("[aria-label='As of revision or time']", "2001-01-01", Keys.ENTER);
         browser.see("the history begins at");
+
+        // In any zone further west, this time is in the future.
+        ZoneId east = ZoneId.of("Pacific/Kiritimati");
+        String now = ZonedDateTime.now(east).format(DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss"));
+        browser.emulateZone(east.getId());
+        browser.type("[aria-label='As of revision or time']", now, Keys.ENTER);
+        browser.see(now.substring(now.indexOf(' ') + 1) + "). Back to now");
     }
 
     @Test

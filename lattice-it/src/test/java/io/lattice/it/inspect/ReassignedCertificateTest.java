@@ -101,11 +101,11 @@ class ReassignedCertificateTest {
         right.etcdctl("put /app/key right").orThrow();
         String options = "--write --port=" + Ports.free();
         try (Browser browser = new Browser(CLUSTERS.directory("profile"))) {
-            try (ConsoleProcess first = start(left, "left.log", options)) {
+            try (ConsoleProcess first = start(left, "left.log", options + " --tenant=left")) {
                 browser.open(first.link().toString());
                 browser.open(first.origin() + "/#/keys?folder=/app/");
                 browser.click("button", "Delete all keys");
-                browser.see("It has 1 key", "Tenant left");
+                browser.see("It has 1 key", "Tenant left", "lattice du --tenant left /app/");
             }
             try (ConsoleProcess second = start(right, "right.log", options)) {
                 browser.visitInAnotherTab(second.link().toString(), "· right");

@@ -11,7 +11,6 @@ import io.lattice.statemachine.txn.Refusal;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -92,27 +91,38 @@ public final class Plan implements AutoCloseable {
                         .setRestores(steps.count(Verdict.RESTORE::equals))
                         .setReverts(steps.count(Verdict.REVERT::equals))
                         .setDeletes(steps.count(Verdict.DELETE::equals));
-        Map<Verdict, List<String>> examples = new EnumMap<>(Verdict.class);
         boolean deletesObjects = false;
-        Sequence<KeyStep> all = steps.read(_ -> true);
-        for (KeyStep step = all.next(); step != null; step = all.next()) {
-            List<String> keys = examples.computeIfAbsent(step.verdict(), _ -> new ArrayList<>());
-            if (keys.size() < EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
-                keys.add(KeyText.of(step.key()));
-            }
-            deletesObjects |=
-                    step.verdict() == Verdict.DELETE && KubernetesKeys.isObject(step.key());
+        Sequence<KeyStep> deletes = steps.read(Verdict.DELETE::equals);
+        for (KeyStep step = deletes.next(); step != null; step = deletes.next()) {
+            deletesObjects |= KubernetesKeys.isObject(step.key());
         }
         summary.setWarning(
                 Stream.of(deletesObjects ? FINALIZERS : null, warning)
                         .filter(Objects::nonNull)
                         .collect(Collectors.joining("; ")));
-        examples.forEach((verdict, keys) ->
-                summary.addPartsBuilder()
-                        .setDescription(verdict.description())
-                        .setKeys(steps.count(verdict::equals))
-                        .addAllExamples(keys));
-        return summary.build();
+        return summary.addAllParts(parts(_ -> true, steps)).build();
+    }
+
+    /// Groups the steps with a wanted verdict by that verdict.
+    private static List<UndoPlanView.Part> parts(Predicate<Verdict> wanted, StepFile... files)
+            throws IOException, InterruptedException {
+        Map<Verdict, UndoPlanView.Part.Builder> parts = new EnumMap<>(Verdict.class);
+        for (StepFile file : files) {
+            Sequence<KeyStep> all = file.read(wanted);
+            for (KeyStep step = all.next(); step != null; step = all.next()) {
+                UndoPlanView.Part.Builder part =
+                        parts.computeIfAbsent(
+                                step.verdict(),
+                                verdict ->
+                                        UndoPlanView.Part.newBuilder()
+                                                .setDescription(verdict.description()));
+                part.setKeys(part.getKeys() + 1);
+                if (part.getKeys() <= EXAMPLES_MAX && step.verdict() != Verdict.ALREADY_BACK) {
+                    part.addExamples(KeyText.of(step.key()));
+                }
+            }
+        }
+        return parts.values().stream().map(UndoPlanView.Part.Builder::build).toList();
     }
 
     /// Prints and returns the [#summary].
@@ -133,6 +143,9 @@ public final class Plan implements AutoCloseable {
             out.println("  no keys are affected");
         }
         requireNo(summary.getRefusal());
+        if (steps.count(Verdict.LEASED::equals) > 0) {
+            out.println("lattice: to write the keys with an active lease too, pass --include-leased");
+        }
         if (writes() > 0) {
             out.println("lattice: if this undo is interrupted, run it again with " + option);
         }
@@ -192,10 +205,11 @@ public final class Plan implements AutoCloseable {
     }
 
     /// Returns what [#write] has done.
-    public UndoResult result() {
+    public UndoResult result() throws IOException, InterruptedException {
         return UndoResult.newBuilder()
                 .setWritten(result.count(Verdict::isWrite))
                 .setMissed(total(Verdict::isMiss))
+                .addAllMissedParts(parts(Verdict::isMiss, steps, result))
                 .build();
     }
 

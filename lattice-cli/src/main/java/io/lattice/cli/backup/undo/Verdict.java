@@ -10,7 +10,7 @@ enum Verdict {
     CONFLICT("conflict", "left alone, because others have changed them since"),
     LEASED(
             "leased",
-            "left alone, because they have an active lease and may be locks or registrations (pass --include-leased to write them)"),
+            "left alone, because they have an active lease and may be locks or registrations"),
     LEASE_GONE("no lease", "left alone, because their lease is gone"),
     DENIED(
             "denied",

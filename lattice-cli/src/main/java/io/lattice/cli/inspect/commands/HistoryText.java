@@ -48,7 +48,7 @@ final class HistoryText {
             facts.add("deleted");
         }
         if (kv.getLease() != 0) {
-            facts.add("lease " + Long.toHexString(kv.getLease()));
+            facts.add("lease %016x".formatted(kv.getLease()));
         }
         heading(version.getRevision(), version.getSecond(), facts);
         value(view);

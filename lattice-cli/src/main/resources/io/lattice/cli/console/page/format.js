@@ -51,8 +51,14 @@ export function moment(second) {
   return date.toDateString() === new Date().toDateString() ? time : `${date.toLocaleDateString("sv")} ${time}`;
 }
 
-/** Prints a lease's id as etcdctl does. */
-export const leaseId = (id) => BigInt(id).toString(16);
+/** Prints the URL parameters of useMoment. */
+export const revisionAt = (at, time) => `revision ${at}${/^\d{1,11}$/.test(time) ? ` (${moment(time)})` : ""}`;
+
+/** Prints a lease's id as `etcdctl lease list` does. */
+export function leaseId(id) {
+  const digits = BigInt(id).toString(16);
+  return id < 0 ? `-${digits.slice(1).padStart(15, "0")}` : digits.padStart(16, "0");
+}
 
 export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

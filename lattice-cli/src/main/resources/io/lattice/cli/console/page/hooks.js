@@ -58,13 +58,20 @@ export function useAction() {
   return { ...state, run };
 }
 
-/** Turns a revision or a time that the user has typed into a revision. A failure lasts until the URL changes. */
-export function useMoment(onRevision) {
+/**
+ * Turns a revision or a time that the user has typed into the URL parameters `at` and `time`. A failure lasts until
+ * the URL changes.
+ */
+export function useMoment(change) {
   const action = useAction();
   const [asked, setAsked] = useState("");
   const travel = (text) => {
     setAsked(location.hash);
-    action.run(async () => onRevision(text && (await call("moment", { text: toText(text) })).revision));
+    action.run(async () => {
+      const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+      const found = text ? await call("moment", { text: toText(text), zone }) : {};
+      change({ at: found.revision, time: found.second });
+    });
   };
   return { travel, error: asked === location.hash && action.error };
 }

@@ -51,7 +51,7 @@ export function DeleteKeyDialog({ name, kv, onChanged, onClose }) {
   const { problem, send, busy, error } = useEdit({ onChanged, onClose });
   const revision = (problem?.read ? problem.latest?.version.kv : kv)?.mod_revision ?? 0;
   return html`
-    <${Dialog} title="Delete this key?" confirm=${revision !== 0 && "Delete the key"} danger busy=${busy} onConfirm=${() => send(name, { revision, delete_key: true })} onClose=${onClose}>
+    <${Dialog} title="Delete this key?" confirm=${revision !== 0 && "Delete the key"} danger writing=${busy} onConfirm=${() => send(name, { revision, delete_key: true })} onClose=${onClose}>
       <code>${inOrder(shown(name))}</code>
       <p>You can undo this on the page Changes until the history is compacted.</p>
       <${Problem} problem=${problem} conflict="Nothing was deleted, because somebody else has changed this key." />
@@ -69,7 +69,7 @@ export function DeletePrefixDialog({ prefix, onChanged, onClose }) {
       title="Delete all keys with this prefix?"
       confirm=${total?.keys && `Delete ${keys}`}
       danger
-      busy=${busy}
+      writing=${busy}
       onConfirm=${() => send(prefix, { revision: revisions.read, delete_prefix: true })}
       onClose=${onClose}
     >

@@ -7,7 +7,7 @@ import { EditDialog, RestoreDialog } from "/keys/edits.js";
 import { Diff, Value } from "/keys/value.js";
 import { Card, inOrder } from "/parts/frame.js";
 import { Empty, Failure, Loaded, PossiblyStale } from "/parts/states.js";
-import { link } from "/route.js";
+import { current, link } from "/route.js";
 import { html, useState } from "/preact.js";
 
 const POLL_MS = 2000;
@@ -60,13 +60,14 @@ function Current({ name, latest, unfolded, onUnfold, onReveal, onEdit, onDelete 
 function Version({ name, view, oldest, onRestore }) {
   const { revision, second, kv } = view.version;
   const at = String(Math.max(revision, oldest));
+  const { root, separator } = current().params;
   const made = kv?.version === "1" ? ["good", "created"] : ["accent", "updated"];
   const [tone, word] = kv ? made : ["bad", "deleted"];
   return html`
     <li>
       <p class="facts">
         <span class="badge ${tone}">${word}</span>
-        <a href=${link("keys", { key: name, at })}>revision ${revision}</a>
+        <a href=${link("keys", { key: name, at, root, separator })}>revision ${revision}</a>
         <span>${moment(second)}</span>
         ${kv && html`<span>${size(view.value_bytes)}</span>`}
         ${kv && onRestore && html`<button type="button" aria-label="Restore revision ${revision}" onClick=${() => onRestore({ version: view.version, at })}>Restore</button>`}

@@ -1,4 +1,5 @@
 import { argument, separatorOption, shown } from "/bytes.js";
+import { revisionAt } from "/format.js";
 import { useMoment } from "/hooks.js";
 import { DeletePrefixDialog } from "/keys/deletions.js";
 import { Detail } from "/keys/detail.js";
@@ -50,7 +51,7 @@ export function Keys({ params, writable }) {
   const change = (changed) => go("keys", { ...params, ...changed });
   const select = (entry) => change({ key: entry.folder ? "" : entry.name, folder: entry.folder ? entry.name : "" });
   const reload = () => setLoads((last) => last + 1);
-  const moment = useMoment((revision) => change({ at: revision }));
+  const moment = useMoment(change);
   const created = (name) => {
     change({ key: name, folder: "" });
     reload();
@@ -66,7 +67,7 @@ export function Keys({ params, writable }) {
   return html`
     <${Page} title="Keys" tools=${tools} command=${commandOf({ key, folder, at, separator })}>
       <${Failure} error=${moment.error} />
-      ${at && html`<${Notice} tone="accent">You see the keys as of revision ${at}. <a href=${link("keys", { ...params, at: "" })}>Back to now</a><//>`}
+      ${at && html`<${Notice} tone="accent">You see the keys as of ${revisionAt(at, params.time)}. <a href=${link("keys", { ...params, at: "", time: "" })}>Back to now</a><//>`}
       <div class="browser">
         <${Card}>
           <div class="root">

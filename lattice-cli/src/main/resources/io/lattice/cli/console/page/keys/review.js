@@ -69,7 +69,8 @@ export function useReview({ edit, seen, reveal, verb, onDone }) {
   const buttons = {
     confirm: preview && !preview.unchanged && (leaseEnded ? "Create it without a lease" : otherVerb || verb),
     danger: Boolean(surprise || leaseEnded),
-    busy: Boolean(action.busy || (leaseEnded && !accepted)),
+    writing: Boolean(action.busy),
+    blocked: Boolean(leaseEnded && !accepted),
     onConfirm: () => action.run(write),
   };
   return { content, buttons };

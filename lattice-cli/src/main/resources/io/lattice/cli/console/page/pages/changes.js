@@ -1,6 +1,6 @@
 import { call } from "/api.js";
 import { argument, fromWire, needsHex, toHex, toText, toWire } from "/bytes.js";
-import { count, moment, number, plural, size } from "/format.js";
+import { count, moment, number, plural, revisionAt, size } from "/format.js";
 import { useAction, useLoad, useMoment } from "/hooks.js";
 import { UndoDialog } from "/pages/undo.js";
 import { Card, Choice, Filter, KeyLink, Page } from "/parts/frame.js";
@@ -110,7 +110,7 @@ export function Changes({ params, writable }) {
   const at = /^\d+$/.test(params.at) ? params.at : "";
   const excluded = exclude.split(" ").filter(Boolean);
   const change = (changed) => go("changes", { ...params, ...changed });
-  const jump = useMoment((revision) => change({ at: revision }));
+  const jump = useMoment(change);
   const query = { prefix: toWire(prefix), last_revision: at || 0 };
   if (only || excluded.length > 0) {
     query.filter = { kind: only.toUpperCase() || undefined, excluded_prefixes: excluded.map(toWire) };
@@ -130,7 +130,7 @@ export function Changes({ params, writable }) {
       command=${commandOf({ prefix, only, excluded, at })}
     >
       <${Failure} error=${jump.error} />
-      ${at && html`<${Notice} tone="accent">You see the changes up to revision ${at}. <a href=${link("changes", { ...params, at: "" })}>Back to now</a><//>`}
+      ${at && html`<${Notice} tone="accent">You see the changes up to ${revisionAt(at, params.time)}. <a href=${link("changes", { ...params, at: "", time: "" })}>Back to now</a><//>`}
       <${List} key=${JSON.stringify(query)} query=${query} prefix=${prefix} writable=${writable && toText(prefix) !== null} onHideHeartbeats=${hideHeartbeats} />
     <//>`;
 }

@@ -8,6 +8,8 @@ import { link } from "/route.js";
 import { html, useRef } from "/preact.js";
 
 const PAGE_LEASES = 200;
+const SCAN_PAGE_LEASES = 1000;
+const SCANNED_LEASES_MAX = 10000;
 
 function TimeLeft({ lease }) {
   const share = number(lease.remaining_seconds) / number(lease.ttl_seconds);
@@ -62,12 +64,29 @@ function claimsOf(leases) {
   );
 }
 
+/** Finds the leases with claims, because the holder of a lock and its waiters may be on different pages. */
+async function scanClaimants(signal) {
+  const found = { leases: [], scanned: 0 };
+  do {
+    const page = await fullPage("leases", "leases", { limit: SCAN_PAGE_LEASES, from: found.next }, { signal });
+    found.leases.push(...page.leases.filter((lease) => lease.locks || lease.more_locks));
+    found.scanned += SCAN_PAGE_LEASES;
+    found.next = page.next;
+  } while (found.next && found.scanned < SCANNED_LEASES_MAX);
+  return found;
+}
+
 export function Leases({ params: { from } }) {
   const request = { limit: PAGE_LEASES, from: from && { revision: from } };
   const result = useLoad((signal) => fullPage("leases", "leases", request, { signal }), [from], 2000);
+  const paged = Boolean(from || result.data?.next);
+  const claimants = useLoad((signal) => paged && scanClaimants(signal), [paged], 5000);
+  const known = [...(result.data?.leases ?? []), ...(claimants.data?.leases ?? [])];
+  // The page is more recent than the scan.
+  const distinct = new Map(known.toReversed().map((lease) => [lease.id, lease]));
   // A node that hangs must not hold up the list, so the clients are polled apart from it.
   const ids = useRef();
-  ids.current = result.data?.leases.map(({ id }) => id);
+  ids.current = result.data && [...new Set(known.map(({ id }) => id))].slice(0, SCAN_PAGE_LEASES);
   const clients = useLoad(
     (signal) => ids.current && call("renewers", { leases: ids.current }, { signal }),
     [from, Boolean(ids.current)],
@@ -75,13 +94,16 @@ export function Leases({ params: { from } }) {
   );
   const renewers = clients.data?.nodes?.flatMap((node) => node.renewers ?? []) ?? [];
   const content = ({ leases: listed, total, next }) => {
-    const leases = listed.map((one) => ({ ...one, renewers: renewers.filter(({ lease }) => lease === one.id) }));
-    const claims = claimsOf(leases);
+    const withRenewers = (one) => ({ ...one, renewers: renewers.filter(({ lease }) => lease === one.id) });
+    const leases = listed.map(withRenewers);
+    const all = [...distinct.values()];
+    const claims = claimsOf(all.map(withRenewers));
+    const scope = claimants.data?.next && `Of the first ${count(SCANNED_LEASES_MAX)} leases, and of those below`;
     const table = html`<${Table} label="Leases" columns=${LEASES} rows=${leases} />`;
     return html`
-      <${Failure} error=${clients.error} />
-      ${leases.some((lease) => lease.more_locks) && html`<${Notice} tone="warn">Some leases have too many keys to list all of their locks.<//>`}
-      ${claims.length > 0 && html`<${Card} title="Locks and elections" aside="Of the leases below"><${Table} label="Locks" columns=${CLAIMS} rows=${claims} /><//>`}
+      <${Failure} error=${clients.error ?? claimants.error} />
+      ${all.some((lease) => lease.more_locks) && html`<${Notice} tone="warn">Some leases have too many keys to list all of their locks.<//>`}
+      ${claims.length > 0 && html`<${Card} title="Locks and elections" aside=${scope}><${Table} label="Locks" columns=${CLAIMS} rows=${claims} /><//>`}
       <${Card} title="Leases" aside="${count(leases.length)} of ${count(total)}">
         ${leases.length ? table : html`<${Empty} title="No leases">A lease deletes its keys unless its client keeps renewing it.<//>`}
         ${

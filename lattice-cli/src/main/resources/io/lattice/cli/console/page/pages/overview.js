@@ -4,7 +4,7 @@ import { useLoad } from "/hooks.js";
 import { Chart } from "/parts/chart.js";
 import { Card, Figures, Page, Table } from "/parts/frame.js";
 import { Icon } from "/parts/icon.js";
-import { Loaded } from "/parts/states.js";
+import { Loaded, marked } from "/parts/states.js";
 import { html } from "/preact.js";
 
 const KEPT_SECONDS = 300;
@@ -32,17 +32,6 @@ async function sample(signal) {
   }
   return samples;
 }
-
-/** Shows the commands in a finding as code, and the pages of the manual as links. */
-const marked = (text = "") =>
-  text.split(/(`[^`]+`|docs\/[a-z0-9_-]+\.md)/).map((part, index) => {
-    if (index % 2 === 0) {
-      return part;
-    }
-    return part.startsWith("`")
-      ? html`<code>${part.slice(1, -1)}</code>`
-      : html`<a href="/${part}" target="_blank" rel="noopener">${part}</a>`;
-  });
 
 function Verdict({ view }) {
   const findings = view.findings ?? [];

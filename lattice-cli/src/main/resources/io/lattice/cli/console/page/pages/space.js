@@ -84,7 +84,7 @@ function Usage({ view, prefix, separator }) {
     ["Keys", count(total.keys)],
     ["Live", size(total.live_bytes)],
     ["History", size(total.history_bytes)],
-    ["Quota in use", size(view.stored_bytes)],
+    ["Whole tenant, compressed", size(view.stored_bytes)],
   ];
   return html`
     ${view.approximate && html`<${Notice} tone="warn">The sums are approximate, because of a compaction or very many prefixes.<//>`}
@@ -121,7 +121,7 @@ export function Space({ params: { prefix = "", separator = "/" } }) {
   return html`
     <${Page}
       title="Space"
-      about="Keys and values as clients wrote them. A compaction frees the history."
+      about="Keys and values as clients wrote them. The quota counts their compressed size. A compaction frees the history."
       tools=${html`
         <${Separator} value=${separator} onApply=${(next) => go("space", { prefix, separator: next })} />
         <button type="button" onClick=${() => setScans(scans + 1)}>Measure again</button>`}

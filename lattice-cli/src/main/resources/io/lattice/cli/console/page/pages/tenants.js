@@ -5,6 +5,8 @@ import { go, link } from "/route.js";
 import { html } from "/preact.js";
 
 const ROWS_MAX = 200;
+// The status lists the cluster's catalog among the tenants, because it is backed up like one.
+const CATALOG = "_catalog";
 const BACKUP_STATES = {
   EMPTY: ["", "nothing to save"],
   WAITING_FOR_UPGRADE: ["warn", "waits for the upgrade"],
@@ -49,6 +51,7 @@ const TENANTS = [
 /** A console stays with one tenant, so each other tenant needs a console of its own. */
 const opening = (own) => ({
   title: "Open",
+  kind: "wide",
   cell: ({ name }) =>
     name === own ? html`<a href=${link("keys")}>Keys</a>` : html`<code>lattice console --tenant ${name}</code>`,
 });
@@ -71,7 +74,8 @@ const GROUPS = [
 ];
 
 export function Tenants({ params: { name = "" }, status }) {
-  const content = ({ tenant: own, tenants = [], groups = [] }) => {
+  const content = ({ tenant: own, tenants: reported = [], groups = [] }) => {
+    const tenants = reported.filter((tenant) => tenant.name !== CATALOG);
     const rows = tenants.filter((tenant) => tenant.name.includes(name)).slice(0, ROWS_MAX);
     const table = html`<${Table} label="Tenants" columns=${[...TENANTS, opening(own)]} rows=${rows} />`;
     const unsaved = tenants.length > 0 && tenants.every((tenant) => !tenant.backup);

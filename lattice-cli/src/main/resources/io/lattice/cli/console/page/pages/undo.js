@@ -33,7 +33,9 @@ function Part({ part }) {
 function Result({ plan, result }) {
   const missed = result.missed ? ` ${plural(result.missed, "key")} could not be reverted.` : "";
   const done = result.written === plan.writes ? effectOf(plan, true) : `changed ${plural(result.written, "key")}`;
-  return html`<${Notice} tone=${missed ? "warn" : "good"}>The undo has ${done}.${missed}<//>`;
+  return html`
+    <${Notice} tone=${missed ? "warn" : "good"}>The undo has ${done}.${missed}<//>
+    ${result.missed_parts?.map((part) => html`<${Part} part=${part} />`)}`;
 }
 
 /** Shows the plan to reverse a revision, and writes it if the user agrees. */
@@ -60,7 +62,7 @@ export function UndoDialog({ revision, prefix, filtered, onClose }) {
       title="Undo revision ${revision}"
       confirm=${!result && plan.data?.writes && !plan.data.refusal && capitalized(effectOf(plan.data))}
       danger=${Boolean(plan.data?.deletes)}
-      busy=${action.busy}
+      writing=${action.busy}
       onConfirm=${() => action.run(async () => setResult(await call("undo", { id: plan.data.id })))}
       onClose=${onClose}
     >

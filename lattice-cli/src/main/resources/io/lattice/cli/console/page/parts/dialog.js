@@ -36,12 +36,29 @@ function useGuard(unsaved, ask) {
   }, [unsaved]);
 }
 
-/** A modal dialog that names its cluster. It has a button that confirms, unless `confirm` is absent. */
-export function Dialog({ title, confirm, danger, busy, wide, unsaved, onBack, onConfirm, onClose, children }) {
+/**
+ * A modal dialog that names its cluster. It has a button that confirms, unless `confirm` is absent. While it is
+ * `writing`, it cannot be closed, because that would not stop the write.
+ */
+export function Dialog({
+  title,
+  confirm,
+  danger,
+  blocked,
+  writing,
+  wide,
+  unsaved,
+  onBack,
+  onConfirm,
+  onClose,
+  children,
+}) {
   const dialog = useRef();
   const [leaving, setLeaving] = useState(false);
   useLayoutEffect(() => dialog.current.showModal(), []);
-  useGuard(unsaved, () => setLeaving(true));
+  useGuard(unsaved && !writing, () => setLeaving(true));
+  useGuard(writing, () => undefined);
+  const busy = blocked || writing;
   const close = () => dialog.current.close();
   const submit = (event) => {
     event.preventDefault();
@@ -59,8 +76,8 @@ export function Dialog({ title, confirm, danger, busy, wide, unsaved, onBack, on
     </div>`;
   const buttons = html`
     <div class="buttons" key="buttons">
-      ${onBack && html`<button type="button" class="back" onClick=${onBack}>Back to the editor</button>`}
-      <button type="button" onClick=${unsaved ? () => setLeaving(true) : close}>${confirm ? "Cancel" : "Close"}</button>
+      ${onBack && html`<button type="button" class="back" disabled=${writing} onClick=${onBack}>Back to the editor</button>`}
+      <button type="button" disabled=${writing} onClick=${unsaved ? () => setLeaving(true) : close}>${confirm ? "Cancel" : "Close"}</button>
       ${confirm && html`<button type="submit" class=${danger ? "danger" : "primary"} disabled=${busy} onClick=${once}>${confirm}</button>`}
     </div>`;
   return html`

@@ -1,15 +1,22 @@
 // The parts that all pages are made of.
 
 import { fromText, shown, toText } from "/bytes.js";
+import { Session } from "/parts/dialog.js";
 import { link } from "/route.js";
-import { html, useEffect, useState } from "/preact.js";
+import { html, useContext, useEffect, useState } from "/preact.js";
 
-function Command({ text }) {
+/** Shows a command for the console's tenant, or nothing if the command cannot name that tenant. */
+function Command({ command }) {
+  const { tenant, tenant_given } = useContext(Session);
+  const text = tenant_given ? command.replace(/^lattice (du|history|status|top)\b/, `$& --tenant ${tenant}`) : command;
   const [copied, setCopied] = useState("");
   const copy = () => navigator.clipboard.writeText(text).then(() => setCopied(text));
+  if (tenant_given && command.startsWith("etcdctl")) {
+    return null;
+  }
   return html`
     <footer class="command">
-      <span>In a terminal</span><code>${text}</code>
+      <span>In a terminal</span><code>${inOrder(text)}</code>
       <button type="button" class="link" onClick=${copy}>${copied === text ? "Copied" : "Copy"}</button>
     </footer>`;
 }
@@ -22,7 +29,7 @@ export function Page({ title, about, tools, command, children }) {
       <div class="tools">${tools}</div>
     </div>
     <div class="stack">${children}</div>
-    ${command && html`<${Command} text=${command} />`}`;
+    ${command && html`<${Command} command=${command} />`}`;
 }
 
 export function Card({ title, aside, children }) {

@@ -19,13 +19,27 @@ export function Notice({ tone = "", children }) {
     </div>`;
 }
 
+/** Shows the commands in a message as code, and the pages of the manual as links. */
+export const marked = (text = "") =>
+  text.split(/(`[^`]+`|docs\/[a-z0-9_-]+\.md)/).map((part, index) => {
+    if (index % 2 === 0) {
+      return part;
+    }
+    return part.startsWith("`")
+      ? html`<code>${part.slice(1, -1)}</code>`
+      : html`<a href="/${part}" target="_blank" rel="noopener">${part}</a>`;
+  });
+
 const EXPLAINED = [
   [
     /permission denied/,
     "Permission denied. To browse keys, the user needs a permission for the whole prefix. " +
       "The other pages need the role root.",
   ],
-  [/revision has been compacted/, "That revision has been compacted. Choose a newer one, or reload to see the latest."],
+  [
+    /revision has been compacted/,
+    "That revision has been compacted. If you chose it, go back to now. Otherwise, reload.",
+  ],
   [/future revision/, "That revision does not exist yet."],
 ];
 
@@ -36,7 +50,7 @@ export function Failure({ error, retry, children }) {
   const text = EXPLAINED.find(([pattern]) => pattern.test(error.message))?.[1] ?? sentence(error.message);
   return html`
     <${Notice} tone="bad">
-      ${text} ${children} ${retry && html`<button type="button" class="link" onClick=${retry}>Try again</button>`}
+      ${marked(text)} ${children} ${retry && html`<button type="button" class="link" onClick=${retry}>Try again</button>`}
     <//>`;
 }
 
