@@ -170,7 +170,9 @@ public final class ClusterSurvey {
                                             ? " leader"
                                             : member.getListener() ? " listener" : " voter"))
                     .setLagEntries(Math.max(node.getLagEntries(), member.getLagEntries()))
-                    .setLagUnknown(node.getLagUnknown() || !group.getConfirmed());
+                    .setLagUnknown(node.getLagUnknown()
+                                    || !group.getConfirmed()
+                                    || !(member.hasLagEntries() || member.getResponds()));
         }
     }
 }

@@ -117,6 +117,20 @@ final class ClusterSurveyTest {
     }
 
     @Test
+    void theLagOfASilentMemberIsUnknownUnlessTheLeaderReportsIt() {
+        ClusterView view =
+                view(report -> {
+                    GroupReport.Builder group = report.getGroupsBuilder(0);
+                    group.getMembersBuilder(1).setResponds(false).setLagEntries(7);
+                    group.getMembersBuilder(2).setResponds(false);
+                });
+
+        assertThat(view.getNodesList())
+                .map(node -> node.getLagUnknown())
+                .containsExactly(false, false, true);
+    }
+
+    @Test
     void everyAlertRuleHasAFindingThatEndsTheHealthyVerdict() throws IOException {
         List<Consumer<NodeReport.Builder>> states =
                 new ArrayList<>(

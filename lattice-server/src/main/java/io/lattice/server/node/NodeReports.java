@@ -305,7 +305,8 @@ final class NodeReports implements ViewExchange.Source {
             Long lag = raft.metrics().lagEntries(member.raftId());
             // A member that has acknowledged nothing to this leader seems to lack the whole log.
             if (lag != null
-                    && !(lag > raft.view().appliedIndex() && !listed.getSickness().isEmpty())) {
+                    && (lag <= raft.view().appliedIndex()
+                            || (responds && listed.getSickness().isEmpty()))) {
                 listed.setLagEntries(lag);
             }
         }
