@@ -99,7 +99,11 @@ final class ConsoleCalls {
         }
         responses.accept(
                 switch (name) {
-                    case "session" -> session.toBuilder().setCluster(clusterName).setTenant(binding.tenant()).build();
+                    case "session" ->
+                            session.toBuilder()
+                                    .setCluster(clusterName)
+                                    .setTenant(binding.tenant())
+                                    .build();
                     case "status" -> status();
                     case "browse" -> reads.browse(parse(json, BrowseRequest.newBuilder()).build());
                     case "search" -> reads.search(parse(json, SearchRequest.newBuilder()).build());
@@ -116,8 +120,7 @@ final class ConsoleCalls {
                                     reads,
                                     parse(json, ChangesQuery.newBuilder()).build(),
                                     CHANGES_MAX);
-                    case "moment" ->
-                            moment(parse(json, MomentQuery.newBuilder()).build());
+                    case "moment" -> moment(parse(json, MomentQuery.newBuilder()).build());
                     case "space" ->
                             space(parse(json, UsageRequest.newBuilder()).build(), responses);
                     case "load" -> load(parse(json, LoadQuery.newBuilder()).getBy());

@@ -170,7 +170,8 @@ public final class ClusterSurvey {
                                             ? " leader"
                                             : member.getListener() ? " listener" : " voter"))
                     .setLagEntries(Math.max(node.getLagEntries(), member.getLagEntries()))
-                    .setLagUnknown(node.getLagUnknown()
+                    .setLagUnknown(
+                            node.getLagUnknown()
                                     || !group.getConfirmed()
                                     || !(member.hasLagEntries() || member.getResponds()));
         }

@@ -490,7 +490,12 @@ class UndoTest {
         byte[] noise = new byte[100_000];
         for (int i = 0; i < 25; i++) {
             random.nextBytes(noise);
-            var _ = client.kv(10).put(putOf("noise/" + i, "").setValue(ByteString.copyFrom(noise)).build());
+            var _ =
+                    client.kv(10)
+                            .put(
+                                    putOf("noise/" + i, "")
+                                            .setValue(ByteString.copyFrom(noise))
+                                            .build());
             var _ = client.kv(10).put(putOf("text/" + i, "x".repeat(noise.length)).build());
         }
         var _ = client.kv(10).deleteRange(deleteOf("noise/").getRequestDeleteRange());

@@ -294,7 +294,8 @@ class ConsoleTasksTest {
         browser.click("dialog button", "Restore 1 key");
         browser.see("Writing…");
         browser.press(Keys.ESCAPE);
-        Object usable = browser.run("return document.querySelectorAll('dialog button:enabled').length");
+        Object usable =
+                browser.run("return document.querySelectorAll('dialog button:enabled').length");
         browser.run("release()");
 
         assertThat(usable).isEqualTo(0L);

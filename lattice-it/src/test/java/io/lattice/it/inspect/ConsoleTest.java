@@ -230,7 +230,8 @@ class ConsoleTest {
 
         // In any zone further west, this time is in the future.
         ZoneId east = ZoneId.of("Pacific/Kiritimati");
-        String now = ZonedDateTime.now(east).format(DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss"));
+        String now =
+                ZonedDateTime.now(east).format(DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss"));
         browser.emulateZone(east.getId());
         browser.type("[aria-label='As of revision or time']", now, Keys.ENTER);
         browser.see(now.substring(now.indexOf(' ') + 1) + "). Back to now");

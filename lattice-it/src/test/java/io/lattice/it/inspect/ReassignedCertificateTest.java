@@ -14,7 +14,9 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("faults")
 class ReassignedCertificateTest {
     @RegisterExtension static final Clusters CLUSTERS = new Clusters();
+
+    /// Closes the cluster without naming an administrator, so the default tenant's clients administer it.
+    private static final String ACCESS =
+            """
+            [tenants]
+            default_tenant_open = false
+            [tenants.tenant.default]
+            identities = ["client", "operator"]
+            """;
 
     private static GrownCluster grown;
     private static Certified operator;
@@ -35,7 +46,9 @@ class ReassignedCertificateTest {
                 GrownCluster.start(
                         CLUSTERS,
                         TestCluster.Plan.secure(
-                                LatticeKind.growing(1, ""), 1, CLUSTERS.directory("reassigned")),
+                                LatticeKind.growing(1, ACCESS),
+                                1,
+                                CLUSTERS.directory("reassigned")),
                         1);
         grown.cluster().tls().issueClient("operator", "DNS:operator.example.com");
         operator = new Certified(grown, "operator", "localhost");
@@ -61,13 +74,11 @@ class ReassignedCertificateTest {
 
     @Test
     void anAdministratorCannotGiveAwayTheirOwnCertificate() {
-        operator.lattice("tenant create other").orThrow();
-
-        assertThat(operator.lattice("tenant create mine --identity=operator").err())
+        assertThat(operator.lattice("tenant set default --identity=client").err())
                 .contains("your own certificate", "one of its identities [operator,");
-        assertThat(operator.lattice("tenant set other --identity=operator.example.com").err())
+        assertThat(operator.lattice("tenant set default --reset=identity").err())
                 .contains("your own certificate");
-        assertThat(operator.lattice("tenant list").orThrow().out()).doesNotContain("mine");
+        assertThat(operator.lattice("tenant show default").orThrow().out()).contains("operator");
     }
 
     @Test
@@ -123,6 +134,32 @@ class ReassignedCertificateTest {
             }
         }
         assertThat(right.etcdctl("get /app/key").orThrow().out()).contains("right");
+    }
+
+    @Test
+    void anUndoThatDoesNotFitTheTenantsQuotaIsNotOffered() throws Exception {
+        Certified tight = Certified.issue(grown, "tight");
+        operator.lattice("tenant create tight --identity=tight --stored-bytes=1MiB").orThrow();
+        Random random = new Random(1);
+        byte[] noise = new byte[75_000];
+        for (int i = 0; i < 6; i++) {
+            random.nextBytes(noise);
+            tight.etcdctl("put big/" + i + " " + Base64.getEncoder().encodeToString(noise))
+                    .orThrow();
+        }
+        tight.etcdctl("del big/ --prefix").orThrow();
+        try (ConsoleProcess console = start(tight, "tight.log", "--write");
+                Browser browser = new Browser(CLUSTERS.directory("tight-profile"))) {
+            browser.open(console.link().toString());
+            browser.open(console.origin() + "/#/changes");
+            browser.see("deleted 6 keys");
+
+            browser.click(".revisions button", "Undo");
+
+            browser.see("does not fit", "lattice tenant set tight --stored-bytes");
+            assertThat(browser.text()).doesNotContain("Restore 6 keys");
+            assertThat(call(console, "undo", "{\"id\": 1}").body()).contains("does not fit");
+        }
     }
 
     private static ConsoleProcess start(Certified client, String log, String options)

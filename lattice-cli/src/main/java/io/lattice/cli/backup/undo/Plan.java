@@ -144,7 +144,8 @@ public final class Plan implements AutoCloseable {
         }
         requireNo(summary.getRefusal());
         if (steps.count(Verdict.LEASED::equals) > 0) {
-            out.println("lattice: to write the keys with an active lease too, pass --include-leased");
+            out.println(
+                    "lattice: to write the keys with an active lease too, pass --include-leased");
         }
         if (writes() > 0) {
             out.println("lattice: if this undo is interrupted, run it again with " + option);

@@ -251,7 +251,8 @@ public final class Undo {
                     (goal instanceof Goal.Reverse ? "--revision " : "--to-revision ") + revision;
             String warning = later == null ? null : later.warning();
             QuotaCheck quota = new QuotaCheck(cluster, tenant, steps);
-            return new Plan(cluster, title, option, warning, steps, recreations, quota, workDirectory);
+            return new Plan(
+                    cluster, title, option, warning, steps, recreations, quota, workDirectory);
         } catch (IOException | InterruptedException | RuntimeException e) {
             steps.close();
             throw e;
