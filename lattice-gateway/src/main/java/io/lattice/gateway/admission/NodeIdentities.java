@@ -2,6 +2,7 @@ package io.lattice.gateway.admission;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import io.lattice.gateway.security.AddressCheck;
 import io.lattice.gateway.security.PeerCheck;
 import io.lattice.gateway.security.SwappableTls;
 import io.lattice.proto.peer.GroupsGrpc;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// presented at its address, or of one that a node has introduced there. Any other is refused if a tenant
 /// lists one of its identities, or has listed it. In a closed cluster it must also be valid for a node's
 /// host, or be an administrator's. Thread-safe.
-public final class NodeIdentities {
+public final class NodeIdentities implements AddressCheck.Nodes {
     /// The limit of each cache. A forgotten node is learned again from its next introduction.
     private static final int CACHED_MAX = 10_000;
 
@@ -92,6 +93,26 @@ public final class NodeIdentities {
         return refused.getAndSet(false);
     }
 
+    @Override
+    public Collection<String> hosts() {
+        return peers.hosts;
+    }
+
+    /// The two open calls are how a node's certificate becomes known, and how a copy finds its original.
+    @Override
+    public boolean recognizes(X509Certificate certificate, String method) {
+        Set<String> identities = of(certificate);
+        return ofNodes.contains(identities)
+                || method.equals(INTRODUCE)
+                || method.equals(GREET)
+                || peers.oldest != Oldest.CURRENT
+                || isAdministrator(identities, tenants.get());
+    }
+
+    private boolean isAdministrator(Set<String> identities, Tenants now) {
+        return Rights.of(Client.checked(identities, null), rules, now).listedAdministrator();
+    }
+
     /// Returns why a certificate may not call a method on the Raft port, or null if it may.
     public @Nullable String refusal(X509Certificate certificate, String method) {
         Set<String> identities = of(certificate);
@@ -118,7 +139,7 @@ public final class NodeIdentities {
                 || admitsUnlisted(now)
                 || known.oldest == Oldest.ADMITS_UNLISTED
                 || method.equals(GREET)
-                || Rights.of(Client.checked(identities, null), rules, now).listedAdministrator()) {
+                || isAdministrator(identities, now)) {
             return null;
         }
         refused.set(true);

@@ -47,7 +47,9 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
     static PeerCheck load(PeerRules rules) throws IOException {
         Path file = rules.revoked();
         if (file == null) {
-            return rules.equals(PeerRules.NONE) ? NONE : new PeerCheck(rules, Set.of());
+            return rules.commonNames().isEmpty() && rules.hosts().isEmpty()
+                    ? NONE
+                    : new PeerCheck(rules, Set.of());
         }
         Set<BigInteger> serials = new HashSet<>();
         for (CRL list : lists(file)) {
@@ -128,6 +130,12 @@ public final class PeerCheck implements SslSocketAndEnginePeerVerifier {
                         .anyMatch(name -> matches(name, host))
                 || SubjectNames.alternative(certificate, SubjectNames.IP_ADDRESS).stream()
                         .anyMatch(address -> isSameAddress(address, host));
+    }
+
+    /// Returns whether an address is among the IP addresses that a certificate is valid for.
+    static boolean namesAddress(X509Certificate certificate, InetAddress address) {
+        return SubjectNames.alternative(certificate, SubjectNames.IP_ADDRESS).stream()
+                .anyMatch(named -> isSameAddress(named, address.getHostAddress()));
     }
 
     /// Returns whether a host matches a pattern, whose first label may be `*`.

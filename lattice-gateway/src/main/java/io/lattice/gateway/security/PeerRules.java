@@ -10,12 +10,28 @@ import org.jspecify.annotations.Nullable;
 /// @param hosts host names or IP addresses, for one of which the certificate must be valid; empty
 ///     allows any
 /// @param revoked a file of certificate revocation lists in PEM or DER, or null if there is none
-public record PeerRules(List<String> commonNames, List<String> hosts, @Nullable Path revoked) {
+/// @param addresses which callers must come from an address that their certificate names; only the
+///     Raft port checks that
+public record PeerRules(
+        List<String> commonNames,
+        List<String> hosts,
+        @Nullable Path revoked,
+        AddressCheck.Rule addresses) {
     /// Rules that accept any certificate signed by the CA.
     public static final PeerRules NONE = new PeerRules(List.of(), List.of(), null);
 
     public PeerRules {
         commonNames = List.copyOf(commonNames);
         hosts = List.copyOf(hosts);
+    }
+
+    /// Creates rules that accept a caller from any address.
+    public PeerRules(List<String> commonNames, List<String> hosts, @Nullable Path revoked) {
+        this(commonNames, hosts, revoked, AddressCheck.Rule.UNCHECKED);
+    }
+
+    /// Returns the same rules with another check of the callers' addresses.
+    public PeerRules from(AddressCheck.Rule check) {
+        return new PeerRules(commonNames, hosts, revoked, check);
     }
 }

@@ -69,7 +69,8 @@ public final class FailedHandshakes {
                 "...");
     }
 
-    private synchronized void log(@Nullable SocketAddress remote, String reason) {
+    /// Reports a caller that was refused after its handshake, where etcd closes the connection.
+    public synchronized void log(@Nullable SocketAddress remote, String reason) {
         long now = System.nanoTime();
         if (now - periodBeganNanos >= PERIOD_NANOS) {
             periodBeganNanos = now;

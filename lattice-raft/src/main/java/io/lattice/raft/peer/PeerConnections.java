@@ -17,8 +17,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
+import io.netty.util.ReferenceCountUtil;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,7 @@ final class PeerConnections implements ProtocolNegotiator {
 
     private final ProtocolNegotiator grpc;
     private final boolean secured;
+    private final PeerGuard guard;
     private final Runnable accepted;
     private final Function<@Nullable SSLSession, PeerHttp> http;
     private final FailedHandshakes failedHandshakes = new FailedHandshakes("peer");
@@ -46,8 +50,10 @@ final class PeerConnections implements ProtocolNegotiator {
     /// @param accepted runs for each connection, before its handshake
     PeerConnections(
             @Nullable SslContext tls,
+            PeerGuard guard,
             Function<@Nullable SSLSession, PeerHttp> http,
             Runnable accepted) {
+        this.guard = guard;
         this.accepted = accepted;
         this.http = http;
         this.secured = tls != null;
@@ -107,9 +113,13 @@ final class PeerConnections implements ProtocolNegotiator {
         }
     }
 
-    /// Chooses the protocol by ALPN, once the handshake has verified the caller's certificate.
+    /// Chooses the protocol by ALPN, once the handshake has verified the caller's certificate, and the
+    /// guard has checked its address. Nothing more is read during that check.
     private final class TlsChoice extends ChannelInboundHandlerAdapter {
         private final SslHandler tls;
+
+        /// What has arrived together with the end of the handshake.
+        private final List<Object> early = new ArrayList<>();
 
         TlsChoice(SslHandler tls) {
             this.tls = tls;
@@ -126,6 +136,39 @@ final class PeerConnections implements ProtocolNegotiator {
                 ctx.fireUserEventTriggered(event);
                 return;
             }
+            CompletableFuture<Void> checked =
+                    guard.checkAddress(ctx.channel(), tls.engine().getSession());
+            if (checked.isDone()) {
+                choose(ctx, event);
+                return;
+            }
+            ctx.channel().config().setAutoRead(false);
+            var _ = checked.thenRunAsync(() -> resume(ctx, event), ctx.executor());
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+            early.add(bytes);
+        }
+
+        @Override
+        public void handlerRemoved(ChannelHandlerContext ctx) {
+            if (!ctx.channel().isActive()) {
+                early.forEach(ReferenceCountUtil::release);
+            } else if (!early.isEmpty()) {
+                early.forEach(ctx::fireChannelRead);
+                ctx.fireChannelReadComplete();
+            }
+        }
+
+        private void resume(ChannelHandlerContext ctx, Object event) {
+            if (ctx.channel().isActive()) {
+                choose(ctx, event);
+                ctx.channel().config().setAutoRead(true);
+            }
+        }
+
+        private void choose(ChannelHandlerContext ctx, Object event) {
             if (ApplicationProtocolNames.HTTP_2.equals(tls.applicationProtocol())) {
                 ctx.fireUserEventTriggered(event);
             } else {

@@ -11,6 +11,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.lattice.proto.peer.GroupsGrpc;
 import io.lattice.proto.peer.RelayGrpc;
+import io.netty.channel.Channel;
+import java.net.SocketAddress;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -47,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 ///   because client certificates come from the same CA. This check is off if the port uses plain
 ///   text, or if the nodes call each other with client certificates.
 /// - A client's certificate is refused, whatever its usage ([PeerTls.Callers]).
+/// - A certificate is refused at an address that it does not name ([CallerAddresses]).
 /// - A Ratis request that is addressed to another Raft identity ([RaftId]) is refused. Ratis checks
 ///   only the network address. A node that has lost its disk has a new identity at the old address,
 ///   and its responses would count for the old identity. Such a request is recorded in [StrayCalls].
@@ -66,6 +70,7 @@ final class PeerGuard implements ServerInterceptor {
     private final ByteString self;
     private final boolean serversOnly;
     private final PeerTls.Callers callers;
+    private final @Nullable CallerAddresses addresses;
     private final Predicate<UUID> isOpen;
     private final StoredVotes votes;
     private final StrayCalls strays;
@@ -74,11 +79,13 @@ final class PeerGuard implements ServerInterceptor {
     ///
     /// @param serversOnly whether callers need a server certificate
     /// @param callers decides which certificates are those of nodes
+    /// @param addresses null for plain text
     /// @param isOpen tests whether this node has a group open
     PeerGuard(
             String raftId,
             boolean serversOnly,
             PeerTls.Callers callers,
+            @Nullable CallerAddresses addresses,
             Predicate<UUID> isOpen,
             StoredVotes votes,
             StrayCalls strays) {
@@ -86,6 +93,7 @@ final class PeerGuard implements ServerInterceptor {
         this.self = RaftPeerId.valueOf(raftId).toByteString();
         this.serversOnly = serversOnly;
         this.callers = callers;
+        this.addresses = addresses;
         this.isOpen = isOpen;
         this.votes = votes;
     }
@@ -103,6 +111,7 @@ final class PeerGuard implements ServerInterceptor {
         String refusal =
                 callerRefusal(
                         call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                        call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                         call.getMethodDescriptor().getFullMethodName());
         if (refusal != null) {
             return refuse(call, Status.PERMISSION_DENIED, refusal);
@@ -113,8 +122,29 @@ final class PeerGuard implements ServerInterceptor {
     /// Returns why a caller may not use a gRPC method or an HTTP path, or null if it may.
     ///
     /// @param session null for plain text
-    @Nullable String callerRefusal(@Nullable SSLSession session, String route) {
+    @Nullable String callerRefusal(
+            @Nullable SSLSession session, @Nullable SocketAddress remote, String route) {
         X509Certificate leaf = certificate(session);
+        String refusal = certificateRefusal(leaf, route);
+        return refusal != null || leaf == null || addresses == null
+                ? refusal
+                : addresses.refusal(remote, leaf, route);
+    }
+
+    /// Checks the address of a connection after its handshake. Its calls must wait for the result.
+    CompletableFuture<Void> checkAddress(Channel connection, SSLSession session) {
+        X509Certificate leaf = certificate(session);
+        if (leaf != null && addresses != null) {
+            if (certificateRefusal(leaf, "") == null) {
+                return addresses.check(connection, leaf);
+            }
+            // A certificate that is refused anyway is not worth a DNS lookup.
+            addresses.closeLater(connection, leaf);
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private @Nullable String certificateRefusal(@Nullable X509Certificate leaf, String route) {
         if (serversOnly && (leaf == null || !isServer(leaf))) {
             return "the caller has no server certificate, which a node needs on the Raft port";
         }

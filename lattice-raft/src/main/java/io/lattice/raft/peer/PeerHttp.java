@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -44,11 +45,12 @@ final class PeerHttp extends SimpleChannelInboundHandler<HttpObject> {
     protected void channelRead0(ChannelHandlerContext ctx, HttpObject message) {
         if (message instanceof HttpRequest request && !responded) {
             responded = true;
-            ctx.writeAndFlush(respond(request)).addListener(ChannelFutureListener.CLOSE);
+            ctx.writeAndFlush(respond(request, ctx.channel().remoteAddress()))
+                    .addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    private FullHttpResponse respond(HttpRequest request) {
+    private FullHttpResponse respond(HttpRequest request, @Nullable SocketAddress remote) {
         if (request.decoderResult().isFailure()) {
             return error(HttpResponseStatus.BAD_REQUEST, "400 Bad Request");
         }
@@ -58,7 +60,7 @@ final class PeerHttp extends SimpleChannelInboundHandler<HttpObject> {
         if (source == null) {
             return error(HttpResponseStatus.NOT_FOUND, "404 page not found");
         }
-        String refusal = guard.callerRefusal(session, path);
+        String refusal = guard.callerRefusal(session, remote, path);
         if (refusal != null) {
             return error(HttpResponseStatus.FORBIDDEN, "lattice: " + refusal);
         }

@@ -71,6 +71,7 @@ public record PeerPort(
                         raftId,
                         tls != null && tls.port() != null && tls.serversOnly(),
                         tls == null ? PeerTls.Callers.ANY : tls.callers(),
+                        tls == null ? null : new CallerAddresses(tls.addresses()),
                         isOpen,
                         votes,
                         strays),
@@ -92,6 +93,7 @@ public record PeerPort(
         return builder.protocolNegotiator(
                         new PeerConnections(
                                 tls,
+                                guard,
                                 session -> new PeerHttp(guard, services, session),
                                 guard.strays()::noteConnection))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)

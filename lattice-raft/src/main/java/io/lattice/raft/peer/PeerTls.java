@@ -1,7 +1,9 @@
 package io.lattice.raft.peer;
 
 import io.netty.handler.ssl.SslContext;
+import java.net.InetAddress;
 import java.security.cert.X509Certificate;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///     uses plain text
 /// @param schemes decides which other nodes are dialled with TLS
 /// @param callers decides which certificates are those of nodes
+/// @param addresses decides from which addresses a certificate may be used
 public record PeerTls(
         SslContext outgoing,
         KeyManager keyManager,
@@ -26,7 +29,8 @@ public record PeerTls(
         boolean serversOnly,
         @Nullable Supplier<SslContext> port,
         PeerSchemes schemes,
-        Callers callers) {
+        Callers callers,
+        Addresses addresses) {
     /// Decides which certificates may use the Raft port. It must not block.
     @FunctionalInterface
     public interface Callers {
@@ -36,9 +40,29 @@ public record PeerTls(
         @Nullable String refusal(X509Certificate certificate, String method);
     }
 
-    /// Returns a copy whose port refuses the certificates of clients.
-    public PeerTls refusing(Callers check) {
-        return new PeerTls(outgoing, keyManager, trustManager, serversOnly, port, schemes, check);
+    /// Compares a caller's address with the names in its certificate. It must not block.
+    public interface Addresses {
+        /// Tells whether a certificate may be used from an address. The result never fails, and takes
+        /// a limited time.
+        CompletableFuture<Boolean> matches(X509Certificate certificate, InetAddress address);
+
+        /// Returns whether a certificate may call a method from any address.
+        ///
+        /// @param method empty to ask about all methods
+        boolean isExempt(X509Certificate certificate, String method);
+    }
+
+    /// Returns a copy whose port refuses the certificates of clients, and knows those of nodes.
+    public PeerTls refusing(Callers check, Addresses addressCheck) {
+        return new PeerTls(
+                outgoing,
+                keyManager,
+                trustManager,
+                serversOnly,
+                port,
+                schemes,
+                check,
+                addressCheck);
     }
 
     /// Returns a copy with the same certificates that dials every address with TLS.
@@ -50,7 +74,8 @@ public record PeerTls(
                 serversOnly,
                 port,
                 PeerSchemes.alwaysTls(),
-                callers);
+                callers,
+                addresses);
     }
 
     /// Returns the context for dialling an address, or null if that is dialled in plain text.

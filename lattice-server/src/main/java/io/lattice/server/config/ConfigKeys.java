@@ -5,6 +5,7 @@ import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Capacity;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
+import io.lattice.gateway.security.AddressCheck;
 import io.lattice.gateway.security.CipherSuites;
 import io.lattice.gateway.security.SignMethod;
 import io.lattice.gateway.wire.HostPort;
@@ -118,6 +119,11 @@ final class ConfigKeys {
                     "cluster.peer_certificates",
                     ValueType.choice(PeerCertificates.class),
                     PeerCertificates.CHECKED);
+    static final ConfigKey<AddressCheck.Rule> CLUSTER_CALLER_ADDRESSES =
+            ConfigKey.withDefault(
+                    "cluster.caller_addresses",
+                    ValueType.choice(AddressCheck.Rule.class),
+                    AddressCheck.Rule.EXCEPT_NODES);
     static final ConfigKey<Path> CLUSTER_TLS_CHAIN =
             ConfigKey.optional("cluster.tls_chain_path", ValueType.path());
     static final ConfigKey<Path> CLUSTER_TLS_KEY =
@@ -470,6 +476,7 @@ final class ConfigKeys {
                     CLUSTER_CLIENT_URLS,
                     CLUSTER_INSECURE,
                     CLUSTER_PEER_CERTIFICATES,
+                    CLUSTER_CALLER_ADDRESSES,
                     CLUSTER_TLS_CHAIN,
                     CLUSTER_TLS_KEY,
                     CLUSTER_TLS_CA,

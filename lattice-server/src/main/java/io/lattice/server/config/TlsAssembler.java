@@ -101,6 +101,10 @@ final class TlsAssembler {
                         ConfigKeys.CLUSTER_PEER_NAMES,
                         ConfigKeys.CLUSTER_PEER_HOSTS,
                         ConfigKeys.CLUSTER_CRL);
+        // Without a CA, a caller can put any name into its certificate.
+        if (checked) {
+            rules = rules.from(settings.getOrDefault(ConfigKeys.CLUSTER_CALLER_ADDRESSES));
+        }
         TlsFiles own =
                 files(
                         ConfigKeys.CLUSTER_TLS_CHAIN,
@@ -164,7 +168,9 @@ final class TlsAssembler {
     private TlsFiles inherited(TlsFiles clients, PeerRules rules) {
         Path revoked = rules.revoked() == null ? clients.peers().revoked() : rules.revoked();
         TlsFiles files =
-                clients.towards(new PeerRules(rules.commonNames(), rules.hosts(), revoked));
+                clients.towards(
+                        new PeerRules(
+                                rules.commonNames(), rules.hosts(), revoked, rules.addresses()));
         if (rules.revoked() != null) {
             TlsMaterial.problems(files).stream()
                     .filter(problem -> problem.part() == TlsMaterial.Part.REVOKED)

@@ -245,6 +245,10 @@ final class PortOptions {
         file("cluster.tls_chain_path", "peer-cert-file", PEERS);
         file("cluster.tls_key_path", "peer-key-file", PEERS);
         file("cluster.tls_ca_path", "peer-trusted-ca-file", PEERS);
+        settings.set(
+                "cluster.caller_addresses",
+                options.isOn("peer-skip-client-san-verification") ? "unchecked" : "strict",
+                "peer-skip-client-san-verification");
         settings.setListIfGiven("cluster.peer_common_names", "peer-cert-allowed-cn");
         settings.setListIfGiven("cluster.peer_hosts", "peer-cert-allowed-hostname");
         settings.setIfGiven("cluster.crl_path", "peer-crl-file");

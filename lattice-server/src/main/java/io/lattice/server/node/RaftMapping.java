@@ -5,6 +5,7 @@ import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.admission.NodeIdentities;
 import io.lattice.gateway.corruption.CorruptionCheck;
 import io.lattice.gateway.rpc.Headers;
+import io.lattice.gateway.security.AddressCheck;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.SignatureSchemes;
@@ -179,7 +180,13 @@ final class RaftMapping {
                         tls.callsAsServer(),
                         cluster.plainPort() ? null : tls.port()::context,
                         schemes(cluster),
-                        PeerTls.Callers.ANY);
+                        PeerTls.Callers.ANY,
+                        addressCheck(cluster, new ConfiguredNodes(cluster, tls.connections())));
+    }
+
+    private static AddressCheck addressCheck(
+            LatticeConfig.Cluster cluster, AddressCheck.Nodes nodes) {
+        return new AddressCheck(Objects.requireNonNull(cluster.tls()).peers().addresses(), nodes);
     }
 
     /// Returns the TLS of a node that knows its tenants, and keeps their certificates off the Raft port.
@@ -190,7 +197,8 @@ final class RaftMapping {
             return null;
         }
         tls.connections().observe(certificate -> nodes.add(nodes.of(certificate)));
-        return Objects.requireNonNull(peerTls(cluster, tls)).refusing(nodes::refusal);
+        return Objects.requireNonNull(peerTls(cluster, tls))
+                .refusing(nodes::refusal, addressCheck(cluster, nodes));
     }
 
     private static SslContext outgoing(SwappableTls tls) throws IOException {

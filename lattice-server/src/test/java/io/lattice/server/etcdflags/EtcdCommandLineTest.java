@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lattice.gateway.http.ClientRules;
+import io.lattice.gateway.security.AddressCheck;
 import io.lattice.gateway.security.DevCertificates;
+import io.lattice.gateway.security.PeerRules;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.InitialState;
@@ -102,7 +104,8 @@ class EtcdCommandLineTest {
         assertThat(config.grpc().tls()).isEqualTo(tls);
         assertThat(config.grpc().clientCertificates())
                 .isEqualTo(LatticeConfig.ClientCertificates.EXCEPT_HEALTH);
-        assertThat(config.cluster().tls()).isEqualTo(tls);
+        assertThat(config.cluster().tls())
+                .isEqualTo(tls.towards(PeerRules.NONE.from(AddressCheck.Rule.STRICT)));
         assertThat(config.cluster().peers())
                 .hasToString("[m1=https://10.0.0.1:2380, m2=https://10.0.0.2:2380]");
         assertThat(config.cluster().initialState()).isEqualTo(InitialState.EXISTING);
