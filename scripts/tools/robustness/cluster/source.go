@@ -26,5 +26,5 @@ func (c *Cluster) sourceSection() string {
 	for i := range sourceSize {
 		endpoints = append(endpoints, fmt.Sprintf(`"http://%s:%d"`, c.Wire.Address(c.Size+c.Spares+i), clientPort))
 	}
-	return fmt.Sprintf("\n[sources.%s]\nendpoints = [%s]\n", SourceName, strings.Join(endpoints, ", "))
+	return fmt.Sprintf("\n[sources.%s]\nendpoints = [%s]\nrelay_writes = true\n", SourceName, strings.Join(endpoints, ", "))
 }

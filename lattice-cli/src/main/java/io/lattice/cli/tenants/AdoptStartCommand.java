@@ -16,7 +16,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Copy a running etcd into an unused tenant, and keep replicating its changes.",
             "It first prints the load that this puts on etcd, and what a switch will require.",
-            "The nodes do the work, and change no data in etcd. The tenant gets etcd's users."
+            "The nodes do the work, and change no data in etcd. The tenant gets etcd's users.",
+            "The copy is read-only, unless the source's section has relay_writes = true."
         })
 final class AdoptStartCommand extends AdminCommand {
     @Parameters(

@@ -83,6 +83,13 @@ final class AdoptStatusCommand extends ClusterCommand {
         } else if (attempt.getStage() == SwitchAttempt.Stage.ABORTED) {
             out.printf("Switch:  the last attempt was aborted: %s%n", attempt.getFailure());
         }
+        if (attempt.getStage() != SwitchAttempt.Stage.DONE) {
+            out.printf(
+                    "Writes:  %s%n",
+                    adoption.getReadOnly()
+                            ? "refused, because the source does not have relay_writes = true"
+                            : "relayed to etcd");
+        }
         if (adoption.getRelayedSecond() > 0) {
             out.printf(
                     "Relay:   last used by a client at about %s%n",

@@ -47,6 +47,12 @@ public final class NodeClient implements AutoCloseable {
     ///
     /// @param tls null: plain text
     public static NodeClient connect(String host, int port, @Nullable TestCertificates tls) {
+        return connect(host, port, tls, "client");
+    }
+
+    /// Connects lazily with another of the authority's certificates.
+    static NodeClient connect(
+            String host, int port, @Nullable TestCertificates tls, String certificate) {
         NettyChannelBuilder builder =
                 NettyChannelBuilder.forAddress(host, port)
                         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
@@ -56,7 +62,7 @@ public final class NodeClient implements AutoCloseable {
         if (tls == null) {
             builder.negotiationType(NegotiationType.PLAINTEXT);
         } else {
-            builder.sslContext(tls.clientContext());
+            builder.sslContext(tls.clientContext(certificate));
         }
         ManagedChannel channel = builder.build();
         return new NodeClient(channel, channel);

@@ -52,12 +52,16 @@ public record TestCertificates(Path folder) {
     }
 
     private void issue(String name, String extension) throws IOException {
+        issue(name, "/CN=" + name, extension);
+    }
+
+    private void issue(String name, String subject, String extension) throws IOException {
         Files.writeString(
                 folder.resolve(name + ".ext"),
                 extension + "\nextendedKeyUsage=serverAuth,clientAuth\n");
         openssl(
-                "req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=%s"
-                                .formatted(name)
+                "req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj %s"
+                                .formatted(subject)
                         + " -keyout %s.key -out %s.csr".formatted(name, name));
         openssl(
                 "x509 -req -in %s.csr -days 30 -CA ca.crt -CAkey ca.key -CAcreateserial"
@@ -103,6 +107,17 @@ public record TestCertificates(Path folder) {
     public void issueClient(String name, String alternative) {
         try {
             issue(name, "subjectAltName=" + alternative);
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot write certificates to " + folder, e);
+        }
+    }
+
+    /// Issues a client certificate that has an identity, but no common name that could count as a user.
+    ///
+    /// @param name that of its files
+    public void issueWithoutUser(String name, String identity) {
+        try {
+            issue(name, "/O=Lattice-test", "subjectAltName=DNS:" + identity);
         } catch (IOException e) {
             throw new IllegalStateException("cannot write certificates to " + folder, e);
         }

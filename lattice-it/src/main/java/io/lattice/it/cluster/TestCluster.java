@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -34,6 +35,7 @@ public final class TestCluster implements AutoCloseable {
     private final TestNetwork network;
     private final List<@Nullable ServerProcess> processes = new ArrayList<>();
     private final List<NodeClient> clients = new ArrayList<>();
+    private final Map<String, NodeClient> otherClients = new ConcurrentHashMap<>();
     private final boolean[] wiped;
     private IntPredicate embedded = _ -> false;
 
@@ -146,6 +148,19 @@ public final class TestCluster implements AutoCloseable {
     /// Returns the client for one node.
     public NodeClient client(int index) {
         return clients.get(index);
+    }
+
+    /// Returns a client for one node that presents another certificate of [#tls].
+    public NodeClient client(int index, String certificate) {
+        NodeSpec node = node(index);
+        NodeClient client =
+                otherClients.computeIfAbsent(
+                        index + " " + certificate,
+                        _ ->
+                                NodeClient.connect(
+                                        node.host(), node.clientPort(), layout.tls(), certificate));
+        client.channel().resetConnectBackoff();
+        return client;
     }
 
     public String clientUrl(int index) {
@@ -399,6 +414,7 @@ public final class TestCluster implements AutoCloseable {
     public void close() {
         // An embedded node would wait for its clients' calls.
         clients.forEach(NodeClient::close);
+        otherClients.values().forEach(NodeClient::close);
         takeAllDown();
         network.close();
     }

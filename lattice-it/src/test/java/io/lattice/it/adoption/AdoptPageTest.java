@@ -46,11 +46,12 @@ class AdoptPageTest {
         Trial trial =
                 new Trial(
                         etcd,
-                        clusters.plain(
+                        clusters.secure(
                                 "page",
                                 new LatticeKind(
                                         source
                                                 + "\n"
+                                                + LatticeKind.CLOSED
                                                 + Trial.backup(
                                                         Files.createDirectory(
                                                                 folder.resolve("backup")))),
@@ -58,7 +59,7 @@ class AdoptPageTest {
                         "trial");
         trial.etcdctl("put", "/config/flags", "first");
 
-        shell(trial, next("adopt start").replace(" --identity trial-client", ""));
+        shell(trial, next("adopt start"));
         trial.await("the copy is verified", AdoptionStatus::getVerified);
         assertThat(trial.run("adopt", "start", "prod", "--json").orThrow().out())
                 .contains("\"FOLLOWING\"");
@@ -75,7 +76,8 @@ class AdoptPageTest {
         trial.awaitSaved(_ -> true);
 
         assertThat(shell(trial, next("lattice du"))).contains("config", "second", "mistake");
-        var copy = KVGrpc.newBlockingStub(trial.copy(0));
+        Objects.requireNonNull(trial.lattice().tls()).issueWithoutUser("trial", "trial-client");
+        var copy = KVGrpc.newBlockingStub(trial.lattice().client(0, "trial").channel());
         var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/config/flags"));
         assertThat(copy.range(read.build()).getKvs(0).getValue().toStringUtf8())
                 .isEqualTo("mistake");
@@ -123,6 +125,10 @@ class AdoptPageTest {
     }
 
     private String shell(Trial trial, String script) {
-        return page.run(trial.lattice().endpoints(), script);
+        TestCertificates tls = Objects.requireNonNull(trial.lattice().tls());
+        String variables =
+                "export ETCDCTL_CACERT=%s ETCDCTL_CERT=%s ETCDCTL_KEY=%s\n"
+                        .formatted(tls.ca(), tls.clientCertificate(), tls.clientKey());
+        return page.run(trial.lattice().endpoints(), variables + script);
     }
 }

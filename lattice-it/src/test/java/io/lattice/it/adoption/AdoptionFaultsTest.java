@@ -133,7 +133,9 @@ class AdoptionFaultsTest {
                         + Trial.source("login", "http://" + address)
                         + "password_path = \"%s\"\n"
                                 .formatted(Files.writeString(folder.resolve("password"), "secret"));
-        Trial trial = prepare("kine", sources);
+        TestCluster lattice = Trial.closedCluster(clusters, "kine", sources, 1);
+        Trial trial =
+                new Trial(clusters.plain("kine-etcd", new EtcdKind(true), 1), lattice, "default");
 
         try (ServerProcess kine =
                 ServerProcess.start(

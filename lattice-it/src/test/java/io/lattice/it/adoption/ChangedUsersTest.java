@@ -9,7 +9,6 @@ import io.lattice.it.Clusters;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
-import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdoptionStatus;
@@ -51,12 +50,12 @@ class ChangedUsersTest {
         Trial trial =
                 new Trial(
                         etcd,
-                        clusters.plain(
+                        Trial.closedCluster(
+                                clusters,
                                 name + "-copy-" + program,
-                                new LatticeKind(
-                                        Trial.tenant("copy") + Trial.secureSource("prod", etcd)),
+                                Trial.secureSource("prod", etcd),
                                 1),
-                        "copy");
+                        Trial.LISTED);
         return start(trial, commands);
     }
 
@@ -111,7 +110,7 @@ class ChangedUsersTest {
         requireHeld(trial.copy(0));
         Files.delete(obstacle);
         trial.await("the users are copied", AdoptionStatus::getVerified);
-        assertThatThrownBy(() -> kv.range(LOCAL_READ)).hasMessageContaining("user name is empty");
+        assertThatThrownBy(() -> kv.range(LOCAL_READ)).hasMessageContaining("permission denied");
         assertThat(trial.etcd().client(0).revision()).isEqualTo(2);
     }
 

@@ -8,7 +8,6 @@ import io.lattice.it.Clusters;
 import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.EtcdKind;
-import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.admin.AdoptionStatus;
@@ -63,16 +62,15 @@ class FollowedReleasesTest {
         Trial trial =
                 new Trial(
                         etcd,
-                        clusters.plain(
+                        Trial.closedCluster(
+                                clusters,
                                 "following-" + program,
-                                new LatticeKind(
-                                        Trial.tenant("copy")
-                                                + Trial.backup(backup)
-                                                + source("prod", etcd, "root", "\ufeffsecret\r\n")
-                                                + source("wrong", etcd, "root", "guess")
-                                                + source("weak", etcd, "app", "one")),
+                                Trial.backup(backup)
+                                        + source("prod", etcd, "root", "\ufeffsecret\r\n")
+                                        + source("wrong", etcd, "root", "guess")
+                                        + source("weak", etcd, "app", "one"),
                                 3),
-                        "copy");
+                        Trial.LISTED);
         for (String command :
                 List.of(
                         "user add root:secret",
@@ -167,7 +165,7 @@ class FollowedReleasesTest {
             assertThatThrownBy(() ->
                             KVGrpc.newBlockingStub(trial.copy(0))
                                     .put(Trial.put("team/b", 1).build()))
-                    .hasMessageContaining("user name is empty");
+                    .hasMessageContaining("permission denied");
             assertThatThrownBy(() ->
                             AuthGrpc.newBlockingStub(root)
                                     .userDelete(

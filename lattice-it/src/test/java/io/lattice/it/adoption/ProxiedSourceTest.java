@@ -114,8 +114,7 @@ class ProxiedSourceTest {
         String source =
                 Trial.secureSource("prod", secure)
                         .replace(secure.endpoints(), start(Proxy.HAPROXY_TLS, secure));
-        Trial trial =
-                new Trial(secure, clusters.plain("tls", new LatticeKind(source), 1), "default");
+        Trial trial = new Trial(secure, Trial.closedCluster(clusters, "tls", source, 1), "default");
 
         trial.start("prod");
 

@@ -50,9 +50,22 @@ import java.util.function.Predicate;
 record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
     static final Duration LIMIT = Duration.ofMinutes(2);
 
-    /// Returns a section with a source.
+    /// The tenant of a [#closedCluster], which is also the identity and the name of its client's certificate.
+    static final String LISTED = "listed";
+
+    /// Starts the closed cluster with TLS that a source with credentials needs. It has the tenant [#LISTED].
+    static TestCluster closedCluster(Clusters clusters, String name, String sections, int nodes) {
+        String tenant = tenant(LISTED) + "identities = [\"%s\"]\n".formatted(LISTED);
+        TestCluster lattice =
+                clusters.secure(
+                        name, new LatticeKind(sections + LatticeKind.CLOSED + tenant), nodes);
+        Objects.requireNonNull(lattice.tls()).issueWithoutUser(LISTED, LISTED);
+        return lattice;
+    }
+
+    /// Returns a section with a source to which writes are relayed.
     static String source(String name, String endpoints) {
-        return "[sources.%s]\nendpoints = [\"%s\"]\ncompare_interval = \"1s\"\n"
+        return "[sources.%s]\nendpoints = [\"%s\"]\ncompare_interval = \"1s\"\nrelay_writes = true\n"
                 .formatted(name, endpoints.replace(",", "\", \""));
     }
 
@@ -124,6 +137,9 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
         List<String> command = new ArrayList<>(Tools.lattice());
         command.addAll(List.of(arguments));
         command.add("--endpoints=" + lattice.endpoints());
+        if (lattice.tls() != null) {
+            command.addAll(lattice.tls().clientOptions());
+        }
         return Command.run(LIMIT, command);
     }
 
@@ -134,7 +150,9 @@ record Trial(TestCluster etcd, TestCluster lattice, String tenant) {
 
     /// Returns a channel to the tenant on one node.
     Channel copy(int node) {
-        return TenantChannels.of(lattice, node, tenant);
+        return tenant.equals(LISTED)
+                ? lattice.client(node, LISTED).channel()
+                : TenantChannels.of(lattice, node, tenant);
     }
 
     /// Returns what `adopt start` prints before it starts.

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,15 +40,20 @@ class TwinSourceTest {
     private TestCluster twin;
 
     private void prepare(String name, int nodes, String lines) throws IOException {
+        prepare(
+                name,
+                "default",
+                source -> clusters.plain(name, new LatticeKind(source + lines), nodes));
+    }
+
+    /// Starts both etcds, and the cluster that a function makes of the source's section.
+    private void prepare(String name, String tenant, Function<String, TestCluster> lattice)
+            throws IOException {
         TestCluster etcd = clusters.plain(name + "-etcd", new EtcdKind(false), 1);
         twin = clusters.plain(name + "-twin", new EtcdKind(false), 1);
         address = new Forwarder(etcd);
         String source = Trial.source("prod", address.url()).replace("1s", "1h");
-        trial =
-                new Trial(
-                        etcd,
-                        clusters.plain(name, new LatticeKind(source + lines), nodes),
-                        "default");
+        trial = new Trial(etcd, lattice.apply(source), tenant);
     }
 
     private void restoreTwin() throws IOException {
@@ -100,8 +106,11 @@ class TwinSourceTest {
     @Test
     void aTwinWithOtherUsersAtTheSameRevisionConfirmsNobody() throws IOException {
         Path password = Files.writeString(folder.resolve("password"), "secret");
-        prepare("users", 1, "password_path = \"%s\"\n".formatted(password) + Trial.tenant("copy"));
-        trial = new Trial(trial.etcd(), trial.lattice(), "copy");
+        String login = "password_path = \"%s\"\n".formatted(password);
+        prepare(
+                "users",
+                Trial.LISTED,
+                source -> Trial.closedCluster(clusters, "users", source + login, 1));
         run(
                 trial.etcd(),
                 "user add root:secret",

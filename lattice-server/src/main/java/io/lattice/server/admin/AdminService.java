@@ -62,6 +62,7 @@ import io.lattice.proto.admin.UpdateGroupResponse;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.history.TimeMark;
 import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.proto.store.Adoption;
 import io.lattice.proto.store.BackupMark;
 import io.lattice.proto.store.ClockSetback;
 import io.lattice.proto.store.Residence;
@@ -293,20 +294,51 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             Q request,
             StreamObserver<AdoptionStatus> observer) {
         Admitted caller = Admitted.current();
-        if (caller.client().kind() != Client.Kind.INSECURE
+        boolean anonymous = caller.client().kind() == Client.Kind.INSECURE;
+        if (!anonymous
                 && caller.rank(parts.directory().tenants().get()) != Administration.Rank.LISTED) {
             new Reply<>(observer).fail(UNLISTED);
             return;
         }
         change(
                 observer,
-                () ->
-                        parts.groups()
-                                .call(
-                                        parts.directory().named(tenant).group(),
-                                        method,
-                                        request,
-                                        SOURCE_TIMEOUT));
+                () -> {
+                    // A cluster without TLS must remain able to get rid of such a copy.
+                    boolean ends =
+                            request instanceof CancelAdoptionRequest
+                                    || request instanceof FinishAdoptionRequest;
+                    if (anonymous && !ends && credentialsOf(tenant) != Adoption.Credentials.NONE) {
+                        throw UNLISTED.asRuntimeException();
+                    }
+                    return parts.groups()
+                            .call(
+                                    parts.directory().named(tenant).group(),
+                                    method,
+                                    request,
+                                    SOURCE_TIMEOUT);
+                });
+    }
+
+    /// Returns what the etcd that a tenant follows asks of its clients.
+    private Adoption.Credentials credentialsOf(String tenant) throws InterruptedException {
+        DescribeAdoptionRequest request =
+                DescribeAdoptionRequest.newBuilder().setTenant(tenant).build();
+        return passOn(tenant, GroupsGrpc.getDescribeAdoptionMethod(), request)
+                .getAdoption()
+                .getCredentials();
+    }
+
+    /// In an open cluster, every certificate of the CA could list itself for the copy of an etcd.
+    private void requireNoProtectedCopy() throws InterruptedException {
+        for (Tenant tenant : parts.directory().tenants().get().all()) {
+            if (credentialsOf(tenant.name()) != Adoption.Credentials.NONE) {
+                throw Status.FAILED_PRECONDITION
+                        .withDescription(
+                                "lattice: cannot open the cluster, because tenant %s is adopting an etcd that requires credentials. Finish or cancel the adoption first."
+                                        .formatted(tenant.name()))
+                        .asRuntimeException();
+            }
+        }
     }
 
     @Override
@@ -456,7 +488,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void openCluster(OpenClusterRequest request, StreamObserver<AccessStatus> observer) {
-        change(observer, () -> parts.access().open(Admitted.current()));
+        change(
+                observer,
+                () -> {
+                    requireNoProtectedCopy();
+                    return parts.access().open(Admitted.current());
+                });
     }
 
     @Override

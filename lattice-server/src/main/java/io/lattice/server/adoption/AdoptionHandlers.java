@@ -70,11 +70,17 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         return tenant;
     }
 
-    private static AdoptionStatus status(HostedTenant tenant) {
+    private AdoptionStatus status(HostedTenant tenant) {
         Keyspace state = tenant.state();
-        return AdoptionVerdict.of(tenant.tenant().name(), state).toBuilder()
-                .setStoredBytes(tenant.group().store().keyspaceBytes(state.id(), true))
-                .build();
+        AdoptionStatus.Builder status =
+                AdoptionVerdict.of(tenant.tenant().name(), state).toBuilder()
+                        .setStoredBytes(tenant.group().store().keyspaceBytes(state.id(), true));
+        if (status.hasAdoption()) {
+            status.getAdoptionBuilder()
+                    .setReadOnly(resources.clients().isReadOnly(status.getAdoption()))
+                    .setCredentials(resources.clients().credentials(status.getAdoption()));
+        }
+        return status.build();
     }
 
     private AdoptionStatus cancel(CancelAdoptionRequest request, Deadline deadline)
@@ -132,6 +138,11 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
             throw refusal(
                     "cannot switch: tenant %s is not following an etcd cluster. Run `lattice adopt start` first."
                             .formatted(request.getTenant()));
+        }
+        try {
+            resources.clients().requireRestricted(request.getTenant(), adoption);
+        } catch (SourceException e) {
+            throw refusal("nothing was changed: " + SourceException.describe(e));
         }
         if (!status.getVerified()) {
             throw refusal(
@@ -193,7 +204,7 @@ public record AdoptionHandlers(TenantDirectory directory, AdoptionResources reso
         return forget(tenant, adoption);
     }
 
-    private static AdoptionStatus forget(HostedTenant tenant, Adoption adoption)
+    private AdoptionStatus forget(HostedTenant tenant, Adoption adoption)
             throws InterruptedException {
         AdoptionStep.Builder step =
                 AdoptionStep.newBuilder().setFinish(AdoptionStep.Finish.getDefaultInstance());

@@ -23,7 +23,8 @@ public record AdoptionResources(
         Pool leases,
         GroupCalls groups,
         ManifestSource manifests,
-        SourceLinks links) {
+        SourceLinks links,
+        CopyAccess clients) {
 
     ClusterLife life() {
         return groups.life();
@@ -59,6 +60,7 @@ public record AdoptionResources(
     }
 
     SourceAccess access(Adoption adoption) throws IOException {
+        clients.requireProtectedPorts(adoption);
         return new SourceAccess(sources, adoption);
     }
 

@@ -41,8 +41,15 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
             requireRepetition(request, AdoptionVerdict.of(tenant.tenant().name(), state));
             return;
         }
+        Adoption.Credentials credentials = resources.clients().credentials(of(request));
+        // An older node would relay every client's writes.
         GroupHandlers.requireLevel(
-                tenant.tenant().group(), tenant.group().featureLevel(), FeatureLevel.ADOPTIONS);
+                tenant.tenant().group(),
+                tenant.group().featureLevel(),
+                resources.clients().relaysWrites(request.getSource())
+                                && credentials == Adoption.Credentials.NONE
+                        ? FeatureLevel.ADOPTIONS
+                        : FeatureLevel.READ_ONLY_COPIES);
         if (state.isArriving() || !state.isUnused() || state.hasSwitched()) {
             throw AdoptionHandlers.refusal(
                     "tenant %s has or had data, and etcd can only be copied into an unused tenant. Create one with `lattice tenant create`, and name it with --tenant."
@@ -52,6 +59,8 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
                 Adoption.newBuilder()
                         .setId(new SecureRandom().nextLong())
                         .setSource(request.getSource())
+                        .setReadOnly(true)
+                        .setCredentials(credentials)
                         .setClusterId(checkOnAllVoters(tenant, request))
                         .setLife(resources.life().id())
                         .setStartedSecond(Instant.now().getEpochSecond());
@@ -155,7 +164,12 @@ record AdoptionStart(TenantDirectory directory, AdoptionResources resources) {
     }
 
     private SourceCluster connect(StartAdoptionRequest request) throws IOException {
-        return resources.connect(Adoption.newBuilder().setSource(request.getSource()).build());
+        resources.clients().requireRestricted(request.getTenant(), of(request));
+        return resources.connect(of(request));
+    }
+
+    private static Adoption of(StartAdoptionRequest request) {
+        return Adoption.newBuilder().setSource(request.getSource()).build();
     }
 
     private SourceCluster.Survey survey(SourceCluster source, StartAdoptionRequest request)

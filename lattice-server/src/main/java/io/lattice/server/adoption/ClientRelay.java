@@ -102,6 +102,11 @@ public final class ClientRelay implements Authority {
                 });
     }
 
+    /// Returns whether this node refuses the calls that would change the etcd of a keyspace.
+    boolean isReadOnly(Keyspace state) {
+        return resources.clients().isReadOnly(state.residence().getAdoption());
+    }
+
     /// Returns whether a keyspace follows an etcd that this node or its leader cannot reach.
     public boolean isCutOff(int keyspace) {
         Keyspace state = group.keyspace(keyspace);

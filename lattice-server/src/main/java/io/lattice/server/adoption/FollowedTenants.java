@@ -64,12 +64,15 @@ public final class FollowedTenants implements ServerInterceptor {
                 : streams.guard(call, headers, next, () -> end(keyspace, needsLeader));
     }
 
-    private static @Nullable Status refusal(Keyspace state, boolean inspects, boolean renews) {
+    private @Nullable Status refusal(Keyspace state, boolean inspects, boolean renews) {
         if (state.isClosedCopy()) {
             return inspects ? null : ErrorMapper.status(Refusal.COPY_CANCELLED);
         }
         if (!state.isFollowing()) {
             return ErrorMapper.status(Refusal.COPY_INCOMPLETE);
+        }
+        if (renews && relay.isReadOnly(state)) {
+            return ErrorMapper.status(Refusal.READ_ONLY_COPY);
         }
         AdoptionReport report = state.residence().getAdoption().getReport();
         boolean held = report.getUsersOutdated() && !report.getStopped() && !renews;

@@ -212,6 +212,7 @@ final class RelayedCall {
 
     /// Has etcd execute a write, and returns its response once the copy has that revision.
     Message write(Command command) throws InterruptedException {
+        requireWritable();
         if (command.hasCompact()) {
             // It would cost etcd a snapshot if it compacted changes that the copy lacks.
             awaitCurrent();
@@ -238,6 +239,17 @@ final class RelayedCall {
                     admitted.completeRevision());
         }
         return response;
+    }
+
+    /// Refuses a call that would change etcd, unless this node may relay such calls. A stopped copy has its own refusal.
+    void requireWritable() throws InterruptedException {
+        Adoption adoption = state().residence().getAdoption();
+        if (resources.clients().isReadOnly(adoption) && !adoption.getReport().getStopped()) {
+            // This node may have missed a switch.
+            Blocking.catchUp(group, deadline);
+            throw new RefusalException(
+                    state().isAdopting() ? Refusal.READ_ONLY_COPY : Refusal.FENCED);
+        }
     }
 
     private void awaitCopied(Adoption admitted, long revision, long before)

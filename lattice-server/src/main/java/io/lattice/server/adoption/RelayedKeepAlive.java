@@ -45,6 +45,7 @@ record RelayedKeepAlive(
                 throw ErrorMapper.status(ProposalFailure.TIMED_OUT).asRuntimeException();
             }
             SourceLink link = call.link(before);
+            call.requireWritable();
             Future<Optional<SourceLink.Answer>> asked = link.ask();
             Blocking.catchUp(group, deadline);
             if (!state().admits(route.epoch())) {

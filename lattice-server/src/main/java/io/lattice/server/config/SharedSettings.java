@@ -26,6 +26,7 @@ final class SharedSettings {
                     ConfigKeys.CONTROL_PLANE_CACHE_TTL,
                     ConfigKeys.CONTROL_PLANE_CACHE_GRACE,
                     ConfigKeys.CLUSTER_PEER_CERTIFICATES,
+                    ConfigKeys.CLUSTER_CALLER_ADDRESSES,
                     ConfigKeys.GRPC_INSECURE,
                     ConfigKeys.GRPC_CLIENT_CERTIFICATES,
                     ConfigKeys.GRPC_CLIENT_HOSTS,
@@ -67,6 +68,7 @@ final class SharedSettings {
                 settings.has(BackupKeys.KEYRING) || settings.has(BackupKeys.KEYRING_COMMAND);
         values.put("[encryption]", encrypts ? "set" : UNSET);
         values.put("[" + TenantKeys.SECTION + ".*]", tenantTables(settings));
+        values.put(SourceKeys.SECTION + ".*.relay_writes", text(SourceKeys.relayed(settings)));
         if (jwt != null) {
             values.put("the JWT key", checksum(jwt.fingerprint()));
         }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param certificate the client certificate; it and `key` are both null if there is none
 /// @param password the file with the user's password, or null to send no login
 /// @param compareInterval the shortest pause between two comparisons of the hashes, or null to choose it by etcd's size
+/// @param relayWrites whether the writes of a copy's clients are passed on to this etcd, or refused
 public record SourceConfig(
         String name,
         List<URI> endpoints,
@@ -24,7 +25,8 @@ public record SourceConfig(
         @Nullable Path key,
         String user,
         @Nullable Path password,
-        @Nullable Duration compareInterval) {
+        @Nullable Duration compareInterval,
+        boolean relayWrites) {
     private static final long SMALL_BYTES_MAX = 32 << 20;
 
     public SourceConfig {

@@ -34,6 +34,7 @@ final class SourceKeys {
     private final ConfigKey<String> user;
     private final ConfigKey<Path> password;
     private final ConfigKey<Duration> compareInterval;
+    private final ConfigKey<Boolean> relayWrites;
 
     SourceKeys(String name) {
         String prefix = SECTION + "." + name + ".";
@@ -50,6 +51,7 @@ final class SourceKeys {
         this.compareInterval =
                 ConfigKey.optional(
                         prefix + "compare_interval", BackupKeys.duration(Duration.ofDays(1)));
+        this.relayWrites = ConfigKey.withDefault(prefix + "relay_writes", ValueType.bool(), false);
     }
 
     /// Returns the name of the source that an environment variable is about, or null.
@@ -60,7 +62,15 @@ final class SourceKeys {
 
     List<ConfigKey<?>> all() {
         return List.of(
-                endpoints, metricsUrls, ca, certificate, key, user, password, compareInterval);
+                endpoints,
+                metricsUrls,
+                ca,
+                certificate,
+                key,
+                user,
+                password,
+                compareInterval,
+                relayWrites);
     }
 
     /// Returns all configured sources by name, and reports the keys that contradict each other.
@@ -68,6 +78,14 @@ final class SourceKeys {
         return settings.sources().stream()
                 .map(name -> new SourceKeys(name).read(settings))
                 .collect(Collectors.toMap(SourceConfig::name, source -> source));
+    }
+
+    /// Returns the sorted names of the sources to which writes are relayed.
+    static List<String> relayed(Settings settings) {
+        return settings.sources().stream()
+                .filter(name -> settings.getOrDefault(new SourceKeys(name).relayWrites))
+                .sorted()
+                .toList();
     }
 
     private SourceConfig read(Settings settings) {
@@ -97,7 +115,8 @@ final class SourceKeys {
                 settings.getPath(key),
                 settings.getOrDefault(user),
                 settings.getPath(password),
-                settings.get(compareInterval));
+                settings.get(compareInterval),
+                settings.getOrDefault(relayWrites));
     }
 
     private static void requireWith(Settings settings, ConfigKey<Path> needed, ConfigKey<?> given) {

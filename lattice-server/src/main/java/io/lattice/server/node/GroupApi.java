@@ -42,6 +42,7 @@ import io.lattice.raft.GroupHandle;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.admin.AdminService;
 import io.lattice.server.adoption.ClientRelay;
+import io.lattice.server.adoption.CopyClients;
 import io.lattice.server.adoption.FollowedTenants;
 import io.lattice.server.adoption.FollowedUsers;
 import io.lattice.server.config.LatticeConfig;
@@ -159,6 +160,7 @@ final class GroupApi {
                         new LearnerCalls(this::learns),
                         new ClientApiVersion(),
                         requireLeader,
+                        new CopyClients(raft, node.adoption().clients()),
                         authentication.gate(),
                         fence,
                         new FollowedUsers(raft, relay));

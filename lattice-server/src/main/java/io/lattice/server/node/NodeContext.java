@@ -9,6 +9,7 @@ import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.adoption.AdoptionResources;
+import io.lattice.server.adoption.CopyAccess;
 import io.lattice.server.adoption.ScratchFiles;
 import io.lattice.server.adoption.SourceLinks;
 import io.lattice.server.config.LatticeConfig;
@@ -46,7 +47,9 @@ record NodeContext(
                 pools().of(Limit.LEASES),
                 access.adminParts().groups(),
                 manifests,
-                sourceLinks);
+                sourceLinks,
+                new CopyAccess(
+                        config, ClientPortMapping.administration(config), manifests, tenants()));
     }
 
     /// Returns a task whose failures are logged.

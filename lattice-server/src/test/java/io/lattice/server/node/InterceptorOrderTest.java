@@ -36,7 +36,7 @@ final class InterceptorOrderTest {
     private static final String OF_PORT = "AuditLog TenantAdmission LoadMeter CallLimits";
     private static final String OF_GROUP =
             OF_PORT
-                    + " LearnerCalls ClientApiVersion RequireLeader AuthGate TenantFence FollowedUsers";
+                    + " LearnerCalls ClientApiVersion RequireLeader CopyClients AuthGate TenantFence FollowedUsers";
     private static final String OF_DATA =
             OF_GROUP + " ArrivingTenants FollowedTenants CorruptMember SpaceGate";
 

@@ -44,7 +44,7 @@ public final class FeatureLevel {
     /// import can end as a stopped copy.
     public static final int SAVED_ADOPTIONS = 9;
 
-    /// The level from which an adoption relays no writes until an administrator asks for it.
+    /// The level from which an adoption records its source's credentials, and is read-only by default.
     public static final int READ_ONLY_COPIES = 10;
 
     private FeatureLevel() {}

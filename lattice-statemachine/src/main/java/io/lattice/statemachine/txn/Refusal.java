@@ -54,6 +54,10 @@ public enum Refusal {
     NOT_RELAYED(
             Code.UNAVAILABLE,
             "lattice: the tenant cannot relay calls to its etcd at present; see `lattice adopt status`"),
+    /// The node is not configured to relay the writes of the copy's clients.
+    READ_ONLY_COPY(
+            Code.FAILED_PRECONDITION,
+            "lattice: the tenant is a read-only copy of a running etcd; relay_writes in the source's section lets its clients write to that etcd"),
     /// The tenant's adoption was cancelled.
     COPY_CANCELLED(
             Code.FAILED_PRECONDITION,
