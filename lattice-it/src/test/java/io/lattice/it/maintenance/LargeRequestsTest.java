@@ -44,8 +44,14 @@ class LargeRequestsTest {
                 CLUSTERS.prepare(
                         TestCluster.Plan.plain(allowing(20 * MIB), 3, CLUSTERS.directory("three")));
         ByteString value = random(18 * MIB);
-        cluster.startNode(0);
-        cluster.startNode(1);
+        for (int node = 0; node < 2; node++) {
+            Path file = cluster.node(node).config();
+            Files.writeString(
+                    file,
+                    Files.readString(file)
+                            .replace("[cluster]", "[cluster]\ninitial_state = \"majority\""));
+            cluster.startNode(node);
+        }
         cluster.awaitReady(0);
         cluster.awaitReady(1);
         // The version of a member that has never started is unknown.
