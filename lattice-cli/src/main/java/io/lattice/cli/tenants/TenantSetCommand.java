@@ -7,6 +7,7 @@ import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.placement.AccessChanges;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -20,13 +21,26 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Change a tenant's settings while it runs.",
-            "--identity and --server-name replace the whole list. An identity that you leave out is revoked."
+            "--identity and --server-name replace the whole list. An identity that you leave out is revoked. --add-identity and --remove-identity keep the others."
         })
 final class TenantSetCommand extends AdminCommand {
     @Parameters(paramLabel = "TENANT", description = "The tenant's name.")
     private String tenant = "";
 
     @Mixin private TenantOptions options = new TenantOptions();
+
+    @Option(
+            names = "--add-identity",
+            paramLabel = "NAME",
+            description = "Let one more certificate use the tenant. Can be repeated.")
+    private List<String> added = new ArrayList<>();
+
+    @Option(
+            names = "--remove-identity",
+            paramLabel = "NAME",
+            description =
+                    "Take a certificate off the tenant's list, which revokes it unless another tenant lists it. Can be repeated.")
+    private List<String> removed = new ArrayList<>();
 
     @Option(
             names = "--reset",
@@ -42,7 +56,11 @@ final class TenantSetCommand extends AdminCommand {
     @Override
     void run(EtcdClient cluster) throws IOException, InterruptedException {
         UpdateTenantRequest.Builder request =
-                UpdateTenantRequest.newBuilder().setName(tenant).setSettings(options.settings());
+                UpdateTenantRequest.newBuilder()
+                        .setName(tenant)
+                        .setSettings(options.settings())
+                        .addAllAddIdentities(added)
+                        .addAllRemoveIdentities(removed);
         for (String option : reset) {
             String path = TenantOptions.PATHS.get(option);
             if (path == null) {
@@ -55,11 +73,19 @@ final class TenantSetCommand extends AdminCommand {
             }
             request.addReset(path);
         }
-        if (reset.isEmpty() && request.getSettings().getSerializedSize() == 0) {
+        if (reset.isEmpty()
+                && added.isEmpty()
+                && removed.isEmpty()
+                && request.getSettings().getSerializedSize() == 0) {
             throw misused(
                     "there is nothing to change. Pass at least one setting, such as --stored-bytes, or --reset.");
         }
         TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
+        List<String> listed = status.getDocument().getIdentities().getCertificatesList();
+        if (!listed.containsAll(added) || !Collections.disjoint(listed, removed)) {
+            throw new IOException(
+                    "the identities were not changed, because the node runs a version without --add-identity and --remove-identity. Finish the upgrade, or give the whole list with --identity.");
+        }
         if (AccessChanges.changesIdentities(request.build())) {
             AccessWarnings.ofUnconfirmed(cluster, err());
             AccessWarnings.ofOpenCluster(cluster, err());

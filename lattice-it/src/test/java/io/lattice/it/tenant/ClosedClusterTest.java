@@ -97,6 +97,24 @@ class ClosedClusterTest {
     }
 
     @Test
+    void oneIdentityIsAddedOrRemovedWithoutTheOthers() {
+        Certified first = customer("edited");
+        Certified second = Certified.issue(grown, "second");
+
+        operator.lattice("tenant set edited --add-identity=second").orThrow();
+        List<String> withBoth = List.of(first.get(1), second.get(1));
+        Command.Result typo = operator.lattice("tenant set edited --remove-identity=editet");
+        operator.lattice("tenant set edited --remove-identity=edited").orThrow();
+        operator.lattice("tenant set edited --remove-identity=edited").orThrow();
+
+        assertThat(withBoth).containsOnly("of edited");
+        assertThat(typo.err()).contains("does not list the identity", "Did you mean \"edited\"?");
+        assertThat(List.of(first.get(1), second.get(1))).containsExactly(DENIED, "of edited");
+        assertThat(operator.lattice("tenant set edited --remove-identity=second").err())
+                .contains("server name");
+    }
+
+    @Test
     void aReplacedAdministratorIsRevoked() {
         Certified deputy = Certified.issue(grown, "deputy");
         operator.lattice("cluster close --admin=operator,client,deputy").orThrow();

@@ -104,6 +104,7 @@ public final class AccessChanges {
     public static boolean changesIdentities(UpdateTenantRequest update) {
         return update.getSettings().hasIdentities()
                 || update.getRevokeCount() > 0
+                || update.getAddIdentitiesCount() + update.getRemoveIdentitiesCount() > 0
                 || update.getResetList().stream().anyMatch(path -> path.startsWith("identities"));
     }
 

@@ -5,6 +5,7 @@ import io.lattice.server.recovery.LaterAccess;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.lattice.cp.document.ManifestDocuments;
+import io.lattice.cp.document.Revocations;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupCalls;
 import io.lattice.proto.admin.EraseCopyRequest;
@@ -65,7 +66,7 @@ public final class TenantLifecycle {
                     requireNotErasing(name, before);
                     TenantDocument after =
                             TenantSettings.apply(
-                                    before, request.getSettings(), request.getResetList());
+                                    before, request, Revocations.outright(draft.access()));
                     if (!TenantSettings.isActive(after)) {
                         requireDispensable(name, caller);
                     }

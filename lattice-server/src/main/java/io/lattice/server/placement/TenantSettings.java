@@ -4,7 +4,11 @@ import com.google.common.base.Splitter;
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.grpc.Status;
+import io.lattice.cp.document.NameDistance;
+import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.manifest.TenantDocument;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -21,6 +25,41 @@ final class TenantSettings {
                     "auto_compaction");
 
     private TenantSettings() {}
+
+    /// Returns a document with the changes of a request. Repeating the request changes nothing more.
+    ///
+    /// @param revoked the revoked identities, which an earlier attempt may have removed
+    static TenantDocument apply(
+            TenantDocument document, UpdateTenantRequest request, Collection<String> revoked) {
+        TenantDocument changed = apply(document, request.getSettings(), request.getResetList());
+        List<String> listed = changed.getIdentities().getCertificatesList();
+        Set<String> identities = new LinkedHashSet<>(listed);
+        for (String identity : request.getRemoveIdentitiesList()) {
+            if (request.getAddIdentitiesList().contains(identity)) {
+                throw ClusterCatalog.refusal(
+                        Status.INVALID_ARGUMENT,
+                        "the identity %s cannot be both added and removed"
+                                .formatted(ClusterCatalog.quote(identity)));
+            }
+            // A typo must not look like a revocation.
+            if (!listed.contains(identity) && !revoked.contains(identity)) {
+                throw ClusterCatalog.refusal(
+                        Status.FAILED_PRECONDITION,
+                        "tenant %s does not list the identity %s"
+                                        .formatted(
+                                                request.getName(), ClusterCatalog.quote(identity))
+                                + NameDistance.suggestion(identity, listed));
+            }
+            identities.remove(identity);
+        }
+        identities.addAll(request.getAddIdentitiesList());
+        if (identities.equals(Set.copyOf(listed))) {
+            return changed;
+        }
+        TenantDocument.Builder edited = changed.toBuilder();
+        edited.getIdentitiesBuilder().clearCertificates().addAllCertificates(identities);
+        return edited.build();
+    }
 
     /// Returns a document with changed settings.
     ///
