@@ -1,4 +1,4 @@
-"""Certificates for a cluster on loopback, made with openssl and with keys on P-256, as in docs/install.md."""
+"""Certificates for a cluster on loopback, made with openssl and with keys on P-256, as in docs/own-ca.md."""
 
 import dataclasses
 import pathlib

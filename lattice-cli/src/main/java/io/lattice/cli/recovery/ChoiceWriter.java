@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.lattice.cli.backup.restore.SavedCluster;
+import io.lattice.cli.terminal.ShellText;
 import io.lattice.proto.recovery.RecoveryAdvice.Choice;
 import io.lattice.proto.recovery.RecoveryAdvice.Choice.Kind;
 import io.lattice.proto.recovery.RecoveryAdvice.Step;
@@ -136,7 +137,7 @@ record ChoiceWriter(
     Choice.Builder giveUp(SurveyedGroup group, @Nullable DataCopy saved) {
         Rebuild plan = new Rebuild(List.of(group), saved, Map.of());
         List<String> lines = new ArrayList<>();
-        lines.add("lattice group remove " + NodeCommands.quote(group.name()) + " --lost --yes");
+        lines.add("lattice group remove " + ShellText.quote(group.name()) + " --lost --yes");
         SavedCluster point = plan.point();
         if (point != null) {
             point.in(group.name())
@@ -144,7 +145,7 @@ record ChoiceWriter(
                     .forEach(it -> lines.add(commands.restoreInto(it, point)));
         }
         Sets.filter(plan.members(), id -> groupsOf(id).count() == 1)
-                .forEach(id -> lines.add("lattice node remove " + NodeCommands.quote(id)));
+                .forEach(id -> lines.add("lattice node remove " + ShellText.quote(id)));
         String title =
                 "Give group " + group.name() + " up, and move its tenants to the other groups";
         return choice(Kind.GIVE_UP, title)
@@ -157,7 +158,7 @@ record ChoiceWriter(
     }
 
     Choice.Builder rebuildCatalog(String node) {
-        String command = "lattice catalog rebuild --yes --from-node " + NodeCommands.quote(node);
+        String command = "lattice catalog rebuild --yes --from-node " + ShellText.quote(node);
         return choice(Kind.REBUILD_CATALOG, "Take the catalog from " + node)
                 .setCondition(node + " is not left over from a former cluster")
                 .addLosses(

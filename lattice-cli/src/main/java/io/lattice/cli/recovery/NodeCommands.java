@@ -1,5 +1,7 @@
 package io.lattice.cli.recovery;
 
+import static io.lattice.cli.terminal.ShellText.quote;
+
 import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.base.Joiner;
 import io.lattice.cli.backup.restore.SavedCluster;
@@ -30,11 +32,6 @@ record NodeCommands(
         boolean controlPlane,
         String user,
         String suffix) {
-
-    static String quote(Object word) {
-        String text = word.toString();
-        return text.matches("[\\w@%+=:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
-    }
 
     /// Returns whether the nodes run as `bin/etcd`.
     boolean etcd() {

@@ -2,6 +2,7 @@ package io.lattice.cli.recovery;
 
 import com.google.common.collect.Lists;
 import io.lattice.cli.backup.commands.BackupSource;
+import io.lattice.cli.terminal.ShellText;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.config.BackupConfig;
 import io.lattice.server.config.ConfigException;
@@ -125,16 +126,14 @@ final class NodeOptions {
     NodeCommands commands(LatticeConfig config, BackupConfig backup) throws IOException {
         String node =
                 file != null
-                        ? "--config " + NodeCommands.quote(file.toAbsolutePath().normalize())
-                        : "-- "
-                                + String.join(
-                                        " ", Lists.transform(etcdOptions, NodeCommands::quote));
+                        ? "--config " + ShellText.quote(file.toAbsolutePath().normalize())
+                        : "-- " + String.join(" ", Lists.transform(etcdOptions, ShellText::quote));
         return new NodeCommands(
                 node,
                 members(config),
                 file != null && backup.equals(config.backup())
                         ? node
-                        : BackupSource.optionsOf(backup, NodeCommands::quote),
+                        : BackupSource.optionsOf(backup, ShellText::quote),
                 JoinSettings.of(config, file == null),
                 config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.CLUSTOR,
                 otherUser(config),

@@ -50,7 +50,7 @@ final class HelpPages {
     /// The headings of the main page, with their commands.
     static final List<Group> GROUPS =
             List.of(
-                    new Group("Run a node", "start init config resize enable-auth"),
+                    new Group("Run a node", "start init cert config resize enable-auth"),
                     new Group("Inspect a cluster", "status top du history console"),
                     new Group(
                             "Manage tenants, nodes and groups",

@@ -5,6 +5,8 @@ import io.lattice.cli.console.ConsoleCommand;
 import io.lattice.cli.inspect.commands.InspectCommands;
 import io.lattice.cli.recovery.ForceCommand;
 import io.lattice.cli.recovery.RecoverCommand;
+import io.lattice.cli.setup.CertCommand;
+import io.lattice.cli.setup.InitCommand;
 import io.lattice.cli.tenants.TenantCommands;
 import io.lattice.cli.terminal.OutputFormat;
 import io.lattice.cli.terminal.ParentCommand;
@@ -47,6 +49,7 @@ final class LatticeCommand extends ParentCommand {
             Set.of(
                     "start",
                     "init",
+                    "cert",
                     "config",
                     "cp",
                     "snapshot",
@@ -77,6 +80,7 @@ final class LatticeCommand extends ParentCommand {
         List<Subcommand> all = new ArrayList<>();
         all.add(Subcommand.of(new StartCommand(environment, runner)));
         all.add(Subcommand.of(new InitCommand()));
+        all.add(CertCommand.all());
         all.add(Subcommand.of(new ConfigCommand(), new ConfigCheckCommand(environment)));
         all.add(
                 Subcommand.of(

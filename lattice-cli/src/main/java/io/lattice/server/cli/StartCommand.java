@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.cli.setup.DevConfig;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;

@@ -2,6 +2,7 @@ package io.lattice.server.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.cli.setup.DevConfig;
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.config.LatticeConfig;
@@ -322,8 +323,8 @@ class CommandLineTest {
                 .contains(
                         "ETCDCTL_ENDPOINTS=https://127.0.0.1:2379,https://127.0.0.1:2389,"
                                 + "https://127.0.0.1:2399",
-                        "ETCDCTL_CACERT='" + path("c/tls/ca.crt") + "'",
-                        "ETCDCTL_KEY='" + path("c/tls/client.key") + "'");
+                        "ETCDCTL_CACERT=" + path("c/tls/ca.crt") + "\n",
+                        "ETCDCTL_KEY=" + path("c/tls/client.key") + "\n");
     }
 
     @Test

@@ -18,12 +18,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the commands of "Three nodes on three hosts" as `docs/install.md` has them. Each host is a set of namespaces with a name, an
-/// address and system folders of its own. The archive holds what was just compiled, and the unit's command stands in for systemd, which
+/// Runs the commands of `docs/install.md` and `docs/own-ca.md` as the pages have them. Each host is a set of namespaces with a name, an
+/// address and system folders of its own. The archive holds what was just compiled. Small scripts stand in for SSH and for systemd, which
 /// is the business of `scripts/try-systemd`.
 @Tag(Needs.GO)
 @Tag(Needs.ROOT)
@@ -43,76 +44,159 @@ class InstallPageTest {
                 mkdir -p "$own$folder"/{upper,work}
                 mount -t overlay -o "lowerdir=$folder,upperdir=$own$folder/upper,workdir=$own$folder/work" overlay $folder
             done
+            mount --bind mnt /mnt
             cp --remove-destination hosts /etc/hosts
-            PATH=/usr/local/bin:%s:$PATH:/usr/sbin
+            cp stand-ins/* /usr/local/bin
+            %s
+            echo $$ >"$(hostname).pid"
+            echo the host is up
+            read -r
             """;
 
-    private static final String SERVICE =
-            "exec $(sed -n s/^ExecStart=//p /opt/lattice/config/lattice.service)\n";
+    /// The compiled classes may be in a folder that only root can read.
+    private static final Map<String, String> STAND_INS =
+            Map.of(
+                    "ssh",
+                    """
+                    exec nsenter --target "$(cat "$SITE/$2.pid")" --mount --uts --net --wd="$SITE" bash -ec "$3"
+                    """,
+                    "runuser",
+                    """
+                    shift 3
+                    exec setpriv --reuid lattice --regid lattice --clear-groups --securebits +no_setuid_fixup \\
+                        --bounding-set -all,+dac_read_search --inh-caps -all,+dac_read_search --ambient-caps +dac_read_search "$@"
+                    """,
+                    "systemctl",
+                    """
+                    [ "$*" = 'enable --now lattice' ]
+                    cd /
+                    runuser -u lattice -- $(sed -n s/^ExecStart=//p /etc/systemd/system/lattice.service) >"$SITE/$(hostname).log" 2>&1 </dev/null &
+                    echo $! >>"$SITE/nodes.pid"
+                    """);
 
     @TempDir Path directory;
     private final NamespaceNetwork network = NamespaceNetwork.create(NAMESPACES, HOSTS);
-    private final List<ServerProcess> nodes = new ArrayList<>();
+    private final List<ServerProcess> hosts = new ArrayList<>();
 
-    @AfterEach
-    void stop() {
-        nodes.forEach(ServerProcess::close);
-        network.close();
-    }
-
-    @Test
-    void threeHostsBecomeACluster() throws IOException {
-        packArchive();
+    @BeforeEach
+    void installTheArchiveOnEachHost() throws IOException {
+        Launcher.write(
+                Files.createDirectories(directory.resolve("lattice/bin")).resolve("lattice"));
+        Path standIns = Files.createDirectories(directory.resolve("stand-ins"));
+        for (var script : STAND_INS.entrySet()) {
+            Files.writeString(
+                    standIns.resolve(script.getKey()), "#!/bin/sh -e\n" + script.getValue());
+        }
         Files.write(
                 directory.resolve("hosts"),
                 IntStream.range(0, HOSTS)
                         .mapToObj(i -> network.address(i) + " " + name(i))
                         .toList());
-
-        Command.run(LIMIT, bash(step(1))).orThrow();
-        for (int i = 0; i < HOSTS; i++) {
-            nodes.add(
-                    ServerProcess.start(
-                            name(i),
-                            onHost(i, step(2) + step(3) + SERVICE),
-                            Map.of(),
-                            directory.resolve(name(i) + ".log")));
-        }
-        for (ServerProcess node : nodes) {
-            Await.until(
-                    node.name() + " serves",
-                    LIMIT,
-                    () -> !node.isAlive() || node.logText().contains("ready to serve"),
-                    () -> node.logTail(40));
-            assertThat(node.isAlive()).as(node.logTail(40)).isTrue();
-        }
-
-        assertThat(Command.run(LIMIT, onHost(1, step(5))).orThrow().out())
-                .contains("\"ready\":true", "OK\nhello\nworld\n", "https://host3:2379");
-    }
-
-    private void packArchive() throws IOException {
-        Launcher.write(
-                Files.createDirectories(directory.resolve("lattice/bin")).resolve("lattice"));
         Command.run(
                         LIMIT,
                         bash(
-                                "cp -r '%s/config' lattice && tar -czf lattice-test.tar.gz lattice"
+                                """
+                                cp -r '%s/config' lattice
+                                tar -czf lattice-test.tar.gz lattice
+                                chmod +x stand-ins/*
+                                mkdir -p mnt/backup
+                                touch nodes.pid
+                                """
                                         .formatted(Tools.root())))
                 .orThrow();
+        for (int i = 0; i < HOSTS; i++) {
+            List<String> command = new ArrayList<>(network.prefix(i));
+            command.addAll(List.of("unshare", "--mount", "--uts"));
+            command.addAll(
+                    bash(HOST.formatted(name(i), commands("install", "## Install the archive"))));
+            ServerProcess host =
+                    ServerProcess.startInteractive(
+                            name(i), command, directory.resolve(name(i) + ".boot"));
+            hosts.add(host);
+            Await.until(
+                    host.name() + " is up",
+                    LIMIT,
+                    () -> host.logText().contains("the host is up"),
+                    () -> host.logTail(40));
+        }
     }
 
-    /// The commands under the heading with this number.
-    private static String step(int number) throws IOException {
+    @AfterEach
+    void stop() throws IOException {
+        // The test's report keeps this output.
+        System.out.println(Command.run(LIMIT, bash("tail -n 30 host?.[bl]*")).out());
+        for (String pid : Files.readAllLines(directory.resolve("nodes.pid"))) {
+            ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly);
+        }
+        hosts.forEach(ServerProcess::close);
+        network.close();
+    }
+
+    @Test
+    void tenCommandsGiveAClosedClusterWithAVerifiedBackup() throws IOException {
+        String create = commands("install", "### 2.");
+        String check = commands("install", "### 3.");
+        String asOperator = ". prod/clients/operator/etcdctl.env\n";
+        String asApp = ". prod/clients/app/etcdctl.env\netcdctl get hello";
+        List<String> admit = commands("install", "### Next steps").lines().toList();
+
+        String output = on(0, create + check).orThrow().out();
+        Command.Result unlisted = on(0, admit.getFirst() + "\n" + asApp);
+        Command.Result listed = on(0, asOperator + admit.getLast() + "\n" + asApp);
+
+        assertThat(
+                        HOSTS * commands("install", "### 1.").lines().count()
+                                + (create + check).lines().count())
+                .isLessThanOrEqualTo(10);
+        assertThat(output)
+                .contains("host3 is installed and started", "OK\n", "all intact")
+                .contains("The cluster is healthy.");
+        assertThat(unlisted.err()).contains("PermissionDenied");
+        assertThat(listed.orThrow().out()).endsWith("hello\nworld\n");
+
+        on(0, "lattice cert renew prod --node host2 --days 30\nprod/deploy host2").orThrow();
+        Await.until(
+                "host2 reloads its certificate",
+                LIMIT,
+                () -> on(1, "cat host2.log").out().contains("reloaded, valid until"),
+                () -> on(1, "cat host2.log").out());
+
+        on(0, "lattice init other --hosts host1,host2,host3 --name prod").orThrow();
+        assertThat(on(0, "other/deploy").err()).contains("another CA", "were not tried");
+        assertThat(on(0, "prod/nodes/host2/install").err()).contains("is for the node host2");
+        assertThat(on(0, "mv /etc/lattice/tls /etc/lattice/aside\nother/deploy").err())
+                .contains("has the data of another node");
+        on(0, "cmp /etc/lattice/lattice.toml prod/nodes/host1/lattice.toml").orThrow();
+    }
+
+    @Test
+    @Tag("faults")
+    void threeHostsBecomeAClusterWithTheirOwnCa() throws IOException {
+        on(0, commands("own-ca", "## 1.")).orThrow();
+        for (int i = 0; i < HOSTS; i++) {
+            on(
+                            i,
+                            commands("own-ca", "## 2.")
+                                    + commands("own-ca", "## 3.")
+                                    + commands("own-ca", "## 4."))
+                    .orThrow();
+        }
+
+        assertThat(on(1, commands("own-ca", "## 5.")).orThrow().out())
+                .contains("\"ready\":true", "OK\nhello\nworld\n", "https://host3:2379");
+    }
+
+    /// The commands under the first heading that begins with a text.
+    private static String commands(String page, String heading) throws IOException {
         List<String> commands =
-                Files.readAllLines(Tools.root().resolve("docs/install.md")).stream()
-                        .dropWhile(line -> !line.startsWith("### " + number + ". "))
+                Files.readAllLines(Tools.root().resolve("docs/" + page + ".md")).stream()
+                        .dropWhile(line -> !line.startsWith(heading))
                         .skip(1)
                         .takeWhile(line -> !line.startsWith("#"))
                         .filter(line -> line.startsWith(INDENT))
                         .map(line -> line.substring(INDENT.length()))
                         .toList();
-        assertThat(commands).as("step %d", number).isNotEmpty();
+        assertThat(commands).as("%s of %s", heading, page).isNotEmpty();
         return String.join("\n", commands) + "\n";
     }
 
@@ -120,12 +204,10 @@ class InstallPageTest {
         return "host" + (host + 1);
     }
 
-    private List<String> onHost(int host, String script) {
-        List<String> command = new ArrayList<>(network.prefix(host));
-        command.addAll(List.of("unshare", "--mount", "--uts"));
-        command.addAll(
-                bash(HOST.formatted(name(host), Tools.pinned("etcdctl").getParent()) + script));
-        return command;
+    private Command.Result on(int host, String script) {
+        List<String> command = new ArrayList<>(bash("stand-ins/ssh -- \"$0\" \"$1\""));
+        command.addAll(List.of(name(host), script));
+        return Command.run(LIMIT, command);
     }
 
     /// Without this machine's variables, such as those of a proxy.
@@ -135,7 +217,9 @@ class InstallPageTest {
                 "-i",
                 "-C",
                 directory.toString(),
-                "PATH=" + System.getenv("PATH"),
+                "SITE=" + directory,
+                "PATH=/usr/local/bin:%s:%s:/usr/sbin"
+                        .formatted(Tools.pinned("etcdctl").getParent(), System.getenv("PATH")),
                 "bash",
                 "-ec",
                 script);

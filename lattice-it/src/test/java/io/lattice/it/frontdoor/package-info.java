@@ -1,4 +1,4 @@
-/// Tests of the client port with real processes: the JSON gateway beside etcd's, certificates, and `docs/install.md`.
+/// Tests of the client port with real processes: the JSON gateway beside etcd's, certificates, and the pages on installing.
 @NullMarked
 package io.lattice.it.frontdoor;
 

@@ -116,7 +116,7 @@ final class Site implements AutoCloseable {
 
     private void install() {
         first().run(
-                        new Manual().open("install.md#1. Certificates").next("issue()")
+                        new Manual().open("own-ca.md#1. Certificates").next("issue()")
                                 + """
 
                                 for host in host4 host5 host6 second spare; do issue $host serverAuth,clientAuth IP:127.0.0.1; done

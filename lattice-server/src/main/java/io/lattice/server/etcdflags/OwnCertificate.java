@@ -1,6 +1,6 @@
 package io.lattice.server.etcdflags;
 
-import io.lattice.gateway.security.DevCertificates;
+import io.lattice.gateway.security.CertificateAuthority;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
 import io.lattice.gateway.wire.HostPort;
@@ -49,8 +49,8 @@ record OwnCertificate(TlsFiles files, @Nullable Path made, Path folder) {
                 Files.copy(earlier.key(), files.key(), StandardCopyOption.COPY_ATTRIBUTES);
                 Files.copy(earlier.chain(), files.chain());
             } else {
-                DevCertificates.createSelfSigned(
-                        files.chain(), files.key(), Instant.now(), life, hosts(urls));
+                CertificateAuthority.selfSigned(hosts(urls), Instant.now(), life)
+                        .write(files.chain(), files.key());
             }
             return new OwnCertificate(files, made, folder);
         } catch (IOException e) {

@@ -1,4 +1,4 @@
-package io.lattice.server.cli;
+package io.lattice.cli.setup;
 
 import io.lattice.gateway.wire.HostPort;
 import io.lattice.gateway.wire.ListenAddress;
@@ -11,8 +11,8 @@ import picocli.CommandLine.ParameterException;
 
 /// Generates the TOML configurations for development: the single node of `start --dev` and the
 /// nodes of `init --dev`. All of them listen only on the loopback interface.
-final class DevConfig {
-    static final int DEFAULT_BASE_PORT = 2379;
+public final class DevConfig {
+    public static final int DEFAULT_BASE_PORT = 2379;
 
     /// The port spacing between nodes. Node i has its client port at base + 10 i, followed by its
     /// Raft port and its metrics port.
@@ -30,7 +30,7 @@ final class DevConfig {
     }
 
     /// Rejects a `--base-port` that would put a node's port outside the valid range.
-    static void checkBasePort(CommandSpec spec, int basePort, int nodes) {
+    public static void checkBasePort(CommandSpec spec, int basePort, int nodes) {
         int max = 65_535 - PORTS_PER_NODE * (nodes - 1) - 2;
         if (basePort < 1 || basePort > max) {
             throw new ParameterException(
@@ -40,7 +40,7 @@ final class DevConfig {
     }
 
     /// Returns the configuration of `start --dev`.
-    static String singleNode(int basePort) {
+    public static String singleNode(int basePort) {
         return """
         [cluster]
         name = "dev"
@@ -62,7 +62,7 @@ final class DevConfig {
                 .formatted(basePort + 1, basePort, basePort + 2);
     }
 
-    static boolean isLoopbackOnly(LatticeConfig config) {
+    public static boolean isLoopbackOnly(LatticeConfig config) {
         return config.grpc().binds().stream().allMatch(ListenAddress::isLoopback)
                 && config.cluster().raftBinds().stream().allMatch(HostPort::isLoopback)
                 && config.telemetry().metricsUrls().isEmpty()
