@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.lattice</groupId>
   <artifactId>lattice</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <name>Lattice</name>
   <description>An etcd v3 compatible, Raft-replicated key-value store</description>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.lattice</groupId>
     <artifactId>lattice</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>lattice-raft</artifactId>
   <name>Lattice :: consensus</name>
