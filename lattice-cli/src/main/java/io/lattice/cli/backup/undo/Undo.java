@@ -184,6 +184,7 @@ public final class Undo {
                 requireSameOwner(DataOrigin.of(archive, timelines, restore, progress));
             }
             if (target instanceof RestoreTarget.Time(long second)
+                    && restore.isAtEnd()
                     && (!own || revision < live.getRevision())) {
                 requireReaches(timelines.coveredSecond(listed), revision, second);
             }
