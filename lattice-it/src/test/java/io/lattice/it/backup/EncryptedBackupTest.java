@@ -128,7 +128,7 @@ class EncryptedBackupTest {
                         lattice("encryption", "status", "--from", backup, "--keyring", keyring)
                                 .orThrow()
                                 .out())
-                .containsPattern(firstKey + " +inactive +default/.* plus the retention")
+                .containsPattern(firstKey + " +inactive +default/.*Z +\\S+Z, and one more base")
                 .containsPattern(secondKey + " +active +default/")
                 .containsPattern("none +plain +default/");
     }
