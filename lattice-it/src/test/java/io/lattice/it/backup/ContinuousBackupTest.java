@@ -1,5 +1,6 @@
 package io.lattice.it.backup;
 
+import io.lattice.it.cluster.TestCertificates;
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
 import static io.lattice.it.backup.BackedUpNode.restoreTo;
@@ -259,12 +260,23 @@ class ContinuousBackupTest {
     @Tag("faults")
     void aRestoreKnowsTheTenantsThatHadLeftAndTheDefaultTenant() throws IOException {
         Path folder = CLUSTERS.directory("left-backup");
-        BackedUpNode node =
-                start(
-                        CLUSTERS,
-                        "left",
-                        "[tenants]\ndefault_tenant = \"main\"\n"
-                                + BackedUpNode.sections(folder, ""));
+        // The test's certificate has both identities, so it can use the tenant of either owner.
+        String former = TestCertificates.clientIdentity(1);
+        String newcomer = TestCertificates.clientIdentity(2);
+        String sections =
+                LatticeKind.CLOSED
+                        + """
+                        default_tenant = "main"
+                        [tenants.tenant.main]
+                        identities = ["client"]
+                        [tenants.tenant.acme]
+                        identities = ["%s"]
+                        [backup]
+                        to = "%s"
+                        interval = "1s"
+                        """
+                                .formatted(former, folder);
+        BackedUpNode node = new BackedUpNode(CLUSTERS.secure("left", new LatticeKind(sections), 1));
         node.put("acme", "k", "private");
         node.awaitSaved("acme");
         node.put("main", "k", "shared");
@@ -286,7 +298,7 @@ class ContinuousBackupTest {
         node.cluster().takeAllDown();
         node.cluster().wipe(0);
         restoreTo(config.resolveSibling("data"), folder).orThrow();
-        Files.writeString(config, original.replace("[\"acme\"]", "[\"newcomer\"]"));
+        Files.writeString(config, original.replace(former, newcomer));
         node.cluster().startAll();
 
         assertThatThrownBy(() -> node.get("acme", "k")).hasMessageContaining("UNAVAILABLE");
