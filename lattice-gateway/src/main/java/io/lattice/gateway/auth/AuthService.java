@@ -105,11 +105,13 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     private final Passwords passwords;
     private final Login login;
     private final Pool memory;
+    private final boolean refusesLockouts;
 
     /// Creates the service for a Raft group.
     ///
     /// @param gate makes reads linearizable
     /// @param memory bounds the bytes of users, roles and permissions
+    /// @param refusesLockouts whether [Lockouts] are refused
     AuthService(
             GroupHandle group,
             Headers headers,
@@ -118,7 +120,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             WritePacer writes,
             Tokens tokens,
             Passwords passwords,
-            Pool memory) {
+            Pool memory,
+            boolean refusesLockouts) {
+        this.refusesLockouts = refusesLockouts;
         this.memory = memory;
         this.group = group;
         this.headers = headers;
@@ -414,6 +418,32 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     private <A> void propose(Reply<A> reply, AuthCommand.Builder change) {
+        if (!locksOut(change)) {
+            submit(reply, change);
+            return;
+        }
+        // This node may not have applied the user that was just added through another.
+        Runnable recheck =
+                Context.current()
+                        .wrap(() -> {
+                            if (locksOut(change)) {
+                                reply.fail(Lockouts.REFUSAL);
+                            } else {
+                                submit(reply, change);
+                            }
+                        });
+        gate.awaitApplied(() -> reply.guard(recheck), reply::fail);
+    }
+
+    /// A caller without the role root gets etcd's refusal instead, and learns nothing about the users.
+    private boolean locksOut(AuthCommand.Builder change) {
+        AuthState auth = group.auth(Tenant.current().keyspace());
+        return refusesLockouts
+                && Lockouts.locksOut(auth, change.build(), Credentials.certifiedUser())
+                && Credentials.current().permissions(auth).root() == null;
+    }
+
+    private <A> void submit(Reply<A> reply, AuthCommand.Builder change) {
         Tenant tenant = Tenant.current();
         Command.Builder command = tenant.route().command().setAuth(change);
         Credentials.sign(command, group.auth(tenant.keyspace()));

@@ -30,11 +30,13 @@ public final class Authentication {
     /// The configuration of authentication.
     ///
     /// @param certificateUsers whether a client certificate's common name identifies a user
+    /// @param lockoutCheck whether a change of users that locks its caller out is refused
     /// @param jwt the keys of signed tokens, or null for simple tokens
     /// @param defaultTenant the tenant of a signed token that names none
     public record Settings(
             Duration tokenTtl,
             boolean certificateUsers,
+            boolean lockoutCheck,
             @Nullable TokenKeys jwt,
             String defaultTenant) {}
 
@@ -62,7 +64,9 @@ public final class Authentication {
                         writes,
                         tokens,
                         passwords,
-                        pools.of(Limit.AUTH_BYTES));
+                        pools.of(Limit.AUTH_BYTES),
+                        // Whoever has the key of signed tokens needs no password.
+                        settings.lockoutCheck() && settings.jwt() == null);
     }
 
     private static Tokens tokens(GroupHandle group, Settings settings, Pool places) {

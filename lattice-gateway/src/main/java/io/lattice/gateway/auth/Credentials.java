@@ -137,6 +137,12 @@ public final class Credentials implements Caller {
         return current == null ? Caller.UNKNOWN : current;
     }
 
+    /// Returns the user that the current call's certificate names, even if it has a token, or null.
+    static @Nullable String certifiedUser() {
+        Credentials current = KEY.get();
+        return current == null ? null : current.commonName;
+    }
+
     /// Records the current caller in a command if the tenant has authentication enabled.
     ///
     /// @param auth the latest auth state on this node

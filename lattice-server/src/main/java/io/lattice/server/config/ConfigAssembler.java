@@ -346,6 +346,7 @@ final class ConfigAssembler {
                         settings.getOrDefault(ConfigKeys.AUTH_TOKEN_TTL),
                         settings.getOrDefault(ConfigKeys.AUTH_BCRYPT_COST),
                         settings.getOrDefault(ConfigKeys.AUTH_CERTIFICATE_USERS),
+                        settings.getOrDefault(ConfigKeys.AUTH_LOCKOUT_CHECK),
                         tokenKeys()));
     }
 

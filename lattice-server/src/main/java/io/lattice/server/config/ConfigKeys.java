@@ -298,6 +298,8 @@ final class ConfigKeys {
             ConfigKey.withDefault("auth.bcrypt_cost", ValueType.int32(4, 31), 10);
     static final ConfigKey<Boolean> AUTH_CERTIFICATE_USERS =
             ConfigKey.withDefault("auth.certificate_users", ValueType.bool(), true);
+    static final ConfigKey<Boolean> AUTH_LOCKOUT_CHECK =
+            ConfigKey.withDefault("auth.lockout_check", ValueType.bool(), true);
     static final ConfigKey<String> AUTH_JWT_SIGN_METHOD =
             ConfigKey.withDefault(
                     "auth.jwt_sign_method",
@@ -530,6 +532,7 @@ final class ConfigKeys {
                     AUTH_TOKEN_TTL,
                     AUTH_BCRYPT_COST,
                     AUTH_CERTIFICATE_USERS,
+                    AUTH_LOCKOUT_CHECK,
                     AUTH_JWT_SIGN_METHOD,
                     AUTH_JWT_PRIVATE_KEY,
                     AUTH_JWT_PUBLIC_KEY,

@@ -596,12 +596,14 @@ public record LatticeConfig(
     /// @param tokenTtl how long a token is valid; for a simple token, counted from its last use
     /// @param bcryptCost the base-2 logarithm of the number of rounds for hashing a password
     /// @param certificateUsers whether the common name of a client's certificate is its user name
+    /// @param lockoutCheck whether a change of users that locks its caller out is refused
     /// @param jwt the keys for signing tokens; null unless tokens are JWTs
     public record Auth(
             TokenKind token,
             Duration tokenTtl,
             int bcryptCost,
             boolean certificateUsers,
+            boolean lockoutCheck,
             @Nullable TokenKeys jwt) {
         public Auth {
             ConfigKeys.AUTH_TOKEN.require(token);

@@ -34,6 +34,8 @@ final class AuthOptions {
         }
         settings.set(
                 "auth.certificate_users", options.isOn("client-cert-auth"), "client-cert-auth");
+        // Some programs set up users without TLS and passwords, and then restart with certificates.
+        settings.set("auth.lockout_check", false, "client-cert-auth");
         List<String> parts =
                 Arrays.stream(options.text(TOKEN).split(",")).map(String::strip).toList();
         settings.set("auth.token", parts.getFirst(), TOKEN);

@@ -252,6 +252,7 @@ final class GroupApi {
         return new Authentication.Settings(
                 config.auth().tokenTtl(),
                 config.auth().certificateUsers(),
+                config.auth().lockoutCheck(),
                 config.auth().jwt(),
                 config.tenants().defaultTenant());
     }

@@ -1,5 +1,12 @@
 package io.lattice.server.node;
 
+import io.lattice.proto.authpb.UserAddOptions;
+import io.lattice.proto.etcdserverpb.AuthEnableRequest;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthUserAddRequest;
+import io.lattice.proto.etcdserverpb.AuthUserDeleteRequest;
+import io.lattice.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import io.lattice.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.lattice.proto.inspect.NodeReportRequest;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.admin.TenantProblem;
@@ -250,6 +257,49 @@ final class AdministratorsTest {
                         .formatted(raftPort, port, security, CONNECTIONS_MAX);
         return LatticeNode.start(
                 ConfigLoader.load(toml + access, "test", root, Map.of(), Map.of()));
+    }
+
+    @Test
+    void aChangeOfUsersThatLocksItsCallerOutIsRefused() throws Exception {
+        LatticeNode node = start(ACCESS);
+        try {
+            var auth = AuthGrpc.newBlockingStub(connect("operator"));
+            addRootWithoutPassword(auth, "root");
+            assertThatThrownBy(() -> auth.authEnable(AuthEnableRequest.getDefaultInstance()))
+                    .hasMessageContaining("would lock you out");
+
+            addRootWithoutPassword(auth, "operator");
+            auth.authEnable(AuthEnableRequest.getDefaultInstance());
+
+            var deletion = AuthUserDeleteRequest.newBuilder().setName("operator").build();
+            var revocation =
+                    AuthUserRevokeRoleRequest.newBuilder().setName("operator").setRole("root");
+            assertThatThrownBy(() -> auth.userDelete(deletion))
+                    .hasMessageContaining("would lock you out");
+            assertThatThrownBy(() -> auth.userRevokeRole(revocation.build()))
+                    .hasMessageContaining("would lock you out");
+            assertThatThrownBy(
+                            () -> AuthGrpc.newBlockingStub(connect("listed")).userDelete(deletion))
+                    .hasMessageContaining("user name not found");
+
+            auth.userAdd(AuthUserAddRequest.newBuilder().setName("ann").setPassword("a").build());
+            auth.userGrantRole(
+                    AuthUserGrantRoleRequest.newBuilder().setUser("ann").setRole("root").build());
+            auth.userDelete(deletion);
+        } finally {
+            channels.forEach(ManagedChannel::shutdownNow);
+            node.stop();
+        }
+    }
+
+    private static void addRootWithoutPassword(AuthGrpc.AuthBlockingStub auth, String name) {
+        auth.userAdd(
+                AuthUserAddRequest.newBuilder()
+                        .setName(name)
+                        .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
+                        .build());
+        auth.userGrantRole(
+                AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole("root").build());
     }
 
     private Channel connect(String name) throws IOException {
