@@ -303,7 +303,7 @@ def corrupt_alarm(release: Release) -> Steps:
     member = release.status(VICTIM)["header"]["member_id"]
     release.call(0, "maintenance/alarm", {"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": member})
     yield
-    release.call(0, "maintenance/alarm", {"action": "DEACTIVATE", "alarm": "CORRUPT", "memberID": member})
+    release.lattice("tenant", "disarm", "default", "--corrupt")
 
 
 @case("NoSpace")
