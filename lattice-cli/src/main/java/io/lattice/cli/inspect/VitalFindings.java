@@ -76,6 +76,12 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                                     "The configuration of node %s has conflicting settings: %s"
                                             .formatted(node, FindingList.withFullStop(text)),
                                     "Correct the configuration, and restart the node."));
+            vitals.getCertificateProblemsList()
+                    .forEach(text ->
+                            findings.warning(
+                                    "Node %s has unusable TLS files: %s"
+                                            .formatted(node, FindingList.withFullStop(text)),
+                                    "Correct the files before the node restarts. It reloads them by itself. See docs/security.md."));
             if (vitals.getOpenFiles() > OPEN_FILES_SHARE_MAX * (double) vitals.getOpenFilesMax()) {
                 findings.warning(
                         "LatticeFileDescriptorsLow",

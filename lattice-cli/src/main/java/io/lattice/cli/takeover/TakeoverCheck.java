@@ -8,6 +8,8 @@ import io.lattice.cli.terminal.Table;
 import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsMaterial;
+import io.lattice.server.config.CertificateUses;
+import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.etcdflags.DirectorySwap;
 import io.lattice.server.etcdflags.EtcdCommandLine;
 import io.lattice.server.etcdflags.OptionException;
@@ -98,7 +100,8 @@ public final class TakeoverCheck {
             step(() ->
                     checkCaller(
                             Objects.requireNonNullElse(
-                                    start.config().cluster().callerTls(), peerTls)));
+                                    start.config().cluster().callerTls(), peerTls),
+                            start.config()));
         }
         try (LiveMembers live = new LiveMembers(address, etcd)) {
             for (EtcdMember voter : etcd.members()) {
@@ -113,12 +116,13 @@ public final class TakeoverCheck {
         }
     }
 
-    private static String checkCaller(TlsFiles caller) throws IOException {
+    private static String checkCaller(TlsFiles caller, LatticeConfig config) throws IOException {
         if (!TlsMaterial.load(caller).isForClients()) {
             throw new IOException(
                     "the peer certificate %s lacks the extended key usage clientAuth, so this member cannot connect to the others. Reissue it with clientAuth, or pass a certificate that has it with --peer-client-cert-file."
                             .formatted(caller.chain()));
         }
+        CertificateUses.requireUsableAmongPeers(config, true);
         return "the peer certificate is valid for connecting to other members";
     }
 

@@ -2,6 +2,7 @@ package io.lattice.server.cli;
 
 import io.lattice.server.backup.objects.FolderCheck;
 import io.lattice.server.catalog.ConfiguredIdentities;
+import io.lattice.server.config.CertificateUses;
 import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
@@ -93,8 +94,20 @@ final class ConfigCheckCommand implements Callable<Integer> {
         if (!unwritable.isEmpty()) {
             problems.add(new ConfigException.Problem(file.toString(), "backup.to", unwritable));
         }
+        defects(config)
+                .forEach(defect ->
+                        problems.add(
+                                new ConfigException.Problem(file.toString(), "TLS files", defect)));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
+        }
+    }
+
+    private static List<String> defects(LatticeConfig config) {
+        try {
+            return CertificateUses.defects(config);
+        } catch (IOException e) {
+            return List.of(String.valueOf(e.getMessage()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.server.cli;
 
+import io.lattice.server.config.CertificateUses;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.node.ClientSockets;
 import io.lattice.server.node.LatticeNode;
@@ -15,6 +16,7 @@ final class NodeStarter implements NodeRunner.Starter {
     @Override
     public void prepare(LatticeConfig config) throws IOException {
         MemoryBudget.requireFit(config.limits().memoryBytes(), Runtime.getRuntime().maxMemory());
+        CertificateUses.requireUsableAmongPeers(config, false);
         if (config.grpc().bindsAtOnce()) {
             sockets.bind(config.grpc());
         }

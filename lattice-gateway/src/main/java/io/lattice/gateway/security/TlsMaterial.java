@@ -176,7 +176,7 @@ public record TlsMaterial(
             return usages == null || usages.contains(usage);
         } catch (CertificateParsingException e) {
             throw new IOException(
-                    "the peer certificate with the subject \"%s\" has a malformed extended key usage extension. Reissue that certificate."
+                    "the certificate with the subject \"%s\" has a malformed extended key usage extension. Reissue that certificate."
                             .formatted(chain.getFirst().getSubjectX500Principal()),
                     e);
         }

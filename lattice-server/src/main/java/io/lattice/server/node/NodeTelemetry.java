@@ -72,7 +72,7 @@ final class NodeTelemetry implements AutoCloseable {
                         endpoints.checks(),
                         new Disks(config.paths().dataDir(), config.paths().walDir()),
                         new CertificateDates(certificates::materials));
-        VitalsMeter vitals = new VitalsMeter(node, groups, instruments);
+        VitalsMeter vitals = new VitalsMeter(node, groups, instruments, certificates);
         this.reports = new NodeReports(config, groups, manifests, node.access(), observer, vitals);
         node.threads()
                 .repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, vitals::poll);

@@ -20,6 +20,7 @@ import io.lattice.server.backup.objects.FolderCheck;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.backup.shipping.TenantFolders;
 import io.lattice.server.catalog.Manifests;
+import io.lattice.server.config.CertificateUses;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.SavedTenants;
 import io.lattice.statemachine.backup.RestoredState;
@@ -29,6 +30,7 @@ import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +58,7 @@ final class StartSteps {
         PortTls clientTls = ClientPortMapping.tls(config, certificates);
         NodeTls peerTls = loadPeerTls(certificates);
         Manifests manifests = rollback.add(Manifests.open(config, certificates));
+        checkCertificates(certificates, manifests);
         BackupPeers backupPeers = new BackupPeers(config, () -> manifests.source().current());
         BackupShipper backup = createBackup(backupPeers);
         ClusterAccess access = reachCluster(manifests, peerTls, backup);
@@ -102,6 +105,14 @@ final class StartSteps {
             tls.port().restrict(config.grpc().tlsProtocols(), config.grpc().cipherSuites());
         }
         return tls;
+    }
+
+    /// Only the manifest knows the peers that a first node has got since it was configured.
+    private void checkCertificates(TlsReloader certificates, Manifests manifests)
+            throws IOException {
+        BooleanSupplier grown = () -> manifests.source().current().nodes().size() > 1;
+        CertificateUses.requireUsableAmongPeers(config, grown.getAsBoolean());
+        certificates.expect(() -> CertificateUses.of(config, grown.getAsBoolean()));
     }
 
     private @Nullable BackupShipper createBackup(BackupPeers peers)
@@ -232,7 +243,6 @@ final class StartSteps {
         ClusterAccess access = parts.context().access();
         rollback.undoBy(parts.telemetry()::endServing);
         parts.telemetry().beginServing(access.tenants().get().all());
-        parts.certificates().start();
         parts.groups().start();
         BackupShipper backup = parts.backup();
         if (backup != null) {

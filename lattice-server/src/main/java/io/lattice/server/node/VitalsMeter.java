@@ -3,6 +3,7 @@ package io.lattice.server.node;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.inspect.Viewer;
+import io.lattice.gateway.security.TlsReloader;
 import io.lattice.proto.inspect.Excess;
 import io.lattice.proto.inspect.LinkReport;
 import io.lattice.proto.inspect.NodeVitals;
@@ -38,13 +39,19 @@ final class VitalsMeter {
     private final NodeContext node;
     private final HostedGroups groups;
     private final Instruments instruments;
+    private final TlsReloader certificates;
     private final Trends trends = new Trends();
     private final long startNanos = System.nanoTime();
 
     /// Used only by the poll.
     private long sickSeconds;
 
-    VitalsMeter(NodeContext node, HostedGroups groups, Instruments instruments) {
+    VitalsMeter(
+            NodeContext node,
+            HostedGroups groups,
+            Instruments instruments,
+            TlsReloader certificates) {
+        this.certificates = certificates;
         this.node = node;
         this.groups = groups;
         this.instruments = instruments;
@@ -164,6 +171,7 @@ final class VitalsMeter {
         if (viewer.isAdministrator()) {
             vitals.addAllDisks(instruments.disks().reports())
                     .putAllSharedSettings(config.sharedSettings())
+                    .addAllCertificateProblems(certificates.problems())
                     .setOpenFiles(OpenFiles.openNow())
                     .setOpenFilesMax(OpenFiles.ofProcess().limit());
             config.contradictions()
