@@ -35,6 +35,8 @@ class DefaultsTest {
             "Both mean the loopback interface, and bin/etcd keeps etcd's spelling.";
     private static final String WEB_PAGES =
             "A node refuses the requests of web pages, which could otherwise reach a port on loopback.";
+    private static final String REPORTED =
+            "This is the status' copy of a default that is listed with its own reason.";
     private static final String TTL_OF_ZERO =
             "A lease that asks for no TTL gets 60 s instead of etcd's 2 s, so its keys stay longer.";
 
@@ -66,6 +68,15 @@ class DefaultsTest {
                     entry("tenants.leaseTtlDefault", TTL_OF_ZERO),
                     entry("tenants.defaults.leaseTtl.defaultTtl", TTL_OF_ZERO),
                     entry("tenants.tenants.default.leaseTtl.defaultTtl", TTL_OF_ZERO),
+                    entry(
+                            "cluster.initialState",
+                            "A node bootstraps only when all peers respond. etcd needs only a majority."),
+                    entry("sharedSettings.auth.certificate_users", REPORTED),
+                    entry("sharedSettings.tenants.lease_ttl_default_ms", REPORTED),
+                    entry("sharedSettings.tenants.watch_idle_timeout_ms", REPORTED),
+                    entry(
+                            "tuning.auth.lockoutCheck",
+                            "Programs around etcd enable users first, and bring the certificates later."),
                     entry("telemetry.logOutputs.targets", "etcd logs to standard error."),
                     entry("telemetry.metricsBind", "etcd has no port of its own for metrics."),
                     entry("telemetry.slowRequest", "etcd logs a request from 300 ms on."),
