@@ -1,8 +1,8 @@
 package io.lattice.raft;
 
-import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.LoneCluster;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.lattice.cli.migrate;
 
 import com.google.common.math.LongMath;
-import io.lattice.proto.etcdserverpb.ResponseHeader;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.lattice.cli.client.ClusterAddress;
@@ -11,6 +10,7 @@ import io.lattice.cli.client.KeyPages;
 import io.lattice.cli.migrate.KeyWriter.Change;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
+import io.lattice.proto.etcdserverpb.ResponseHeader;
 import io.lattice.proto.etcdserverpb.WatchResponse;
 import io.lattice.proto.mvccpb.Event;
 import io.lattice.proto.mvccpb.KeyValue;

@@ -2,9 +2,9 @@ package io.lattice.cli.recovery;
 
 import static io.lattice.cli.terminal.ShellText.quote;
 
-import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.base.Joiner;
 import io.lattice.cli.backup.restore.SavedCluster;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.proto.recovery.NodeSurvey;
 import io.lattice.proto.recovery.RecoveryAdvice.Step;
 import io.lattice.server.etcdflags.DataFolder;

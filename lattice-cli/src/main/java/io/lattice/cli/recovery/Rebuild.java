@@ -1,10 +1,10 @@
 package io.lattice.cli.recovery;
 
-import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multimap;
 import com.google.common.collect.TreeMultimap;
 import io.lattice.cli.backup.restore.SavedCluster;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.server.recovery.DataCopy;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.lattice.cli.tenants;
 
-import picocli.CommandLine.Mixin;
-import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.client.EtcdClient;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.gateway.audit.Sentences;
 import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 

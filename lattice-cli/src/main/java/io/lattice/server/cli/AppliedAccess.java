@@ -1,13 +1,13 @@
 package io.lattice.server.cli;
 
-import io.lattice.server.catalog.ExposedControlPlane;
-import io.lattice.cp.client.ControlPlaneException;
 import io.lattice.cp.client.ControlPlaneClient;
+import io.lattice.cp.client.ControlPlaneException;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.Problem;
 import io.lattice.cp.document.Restrictions;
 import io.lattice.proto.manifest.Replica;
+import io.lattice.server.catalog.ExposedControlPlane;
 import io.lattice.server.config.LatticeConfig;
 import java.util.ArrayList;
 import java.util.List;

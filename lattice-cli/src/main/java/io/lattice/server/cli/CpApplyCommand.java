@@ -1,8 +1,8 @@
 package io.lattice.server.cli;
 
-import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.client.ControlPlaneClient;
 import io.lattice.cp.client.Reading;
+import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.document.ManifestFiles;

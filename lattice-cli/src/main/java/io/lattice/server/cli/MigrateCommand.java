@@ -1,9 +1,9 @@
 package io.lattice.server.cli;
 
-import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.migrate.Migration;
 import io.lattice.cli.terminal.AddressParser;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.terminal.TransportOptions;
 import java.io.IOException;
 import java.nio.file.Path;

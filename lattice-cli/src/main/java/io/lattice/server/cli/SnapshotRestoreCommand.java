@@ -1,9 +1,9 @@
 package io.lattice.server.cli;
 
-import io.lattice.cli.backup.restore.DataOrigin;
-import io.lattice.cli.terminal.BumpOptions;
 import com.google.protobuf.ByteString;
+import io.lattice.cli.backup.restore.DataOrigin;
 import io.lattice.cli.backup.restore.RestoreClaim;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cp.document.SnapshotAccess;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.server.backup.objects.FileFailures;

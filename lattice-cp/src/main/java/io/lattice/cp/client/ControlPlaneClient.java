@@ -1,15 +1,15 @@
 package io.lattice.cp.client;
 
-import io.lattice.proto.etcdserverpb.AuthStatusRequest;
-import io.lattice.proto.etcdserverpb.AuthGrpc;
-import io.lattice.proto.admin.DescribeAccessRequest;
-import io.lattice.proto.admin.AdminGrpc;
-import io.lattice.proto.admin.AccessStatus;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.lattice.proto.admin.AccessStatus;
+import io.lattice.proto.admin.AdminGrpc;
+import io.lattice.proto.admin.DescribeAccessRequest;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
+import io.lattice.proto.etcdserverpb.AuthStatusRequest;
 import io.lattice.proto.etcdserverpb.Compare;
 import io.lattice.proto.etcdserverpb.Compare.CompareResult;
 import io.lattice.proto.etcdserverpb.Compare.CompareTarget;

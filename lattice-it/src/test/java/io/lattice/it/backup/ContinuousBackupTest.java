@@ -1,6 +1,5 @@
 package io.lattice.it.backup;
 
-import io.lattice.it.cluster.TestCertificates;
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static io.lattice.it.backup.BackedUpNode.lattice;
 import static io.lattice.it.backup.BackedUpNode.restoreTo;
@@ -21,6 +20,7 @@ import io.lattice.it.cluster.EtcdKind;
 import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.it.cluster.WallClock;

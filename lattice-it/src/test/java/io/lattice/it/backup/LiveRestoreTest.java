@@ -1,8 +1,5 @@
 package io.lattice.it.backup;
 
-import io.lattice.it.cluster.WallClock;
-import java.time.Duration;
-import io.lattice.it.cluster.TestCertificates;
 import static io.lattice.it.backup.BackedUpNode.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,7 +15,9 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TenantChannels;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
+import io.lattice.it.cluster.WallClock;
 import io.lattice.it.telemetry.Scrape;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.DescribeImportRequest;
@@ -36,6 +35,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

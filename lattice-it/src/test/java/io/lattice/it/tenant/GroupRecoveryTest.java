@@ -1,6 +1,5 @@
 package io.lattice.it.tenant;
 
-import io.lattice.it.cluster.TestCertificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -11,6 +10,7 @@ import io.lattice.it.OwnProcesses;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NamespaceNetwork;
+import io.lattice.it.cluster.TestCertificates;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.admin.CreateTenantRequest;

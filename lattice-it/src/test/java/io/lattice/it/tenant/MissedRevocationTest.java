@@ -1,11 +1,11 @@
 package io.lattice.it.tenant;
 
-import io.lattice.it.cluster.Etcdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.it.Clusters;
 import io.lattice.it.GrownCluster;
 import io.lattice.it.cluster.Command;
+import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import java.io.IOException;

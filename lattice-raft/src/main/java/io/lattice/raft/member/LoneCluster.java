@@ -1,8 +1,5 @@
 package io.lattice.raft.member;
 
-import org.apache.ratis.util.function.CheckedConsumer;
-import org.apache.ratis.util.function.CheckedBiConsumer;
-import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.log.LogEntries;
@@ -13,6 +10,7 @@ import io.lattice.raft.peer.PeerClients;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.OfflineState;
 import io.lattice.statemachine.storage.FileTrees;
@@ -32,6 +30,8 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.util.function.CheckedBiConsumer;
+import org.apache.ratis.util.function.CheckedConsumer;
 import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

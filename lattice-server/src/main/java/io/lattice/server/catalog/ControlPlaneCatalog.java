@@ -1,7 +1,5 @@
 package io.lattice.server.catalog;
 
-import io.lattice.server.config.LatticeConfig;
-import io.lattice.cp.document.Restrictions;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -13,11 +11,13 @@ import io.lattice.cp.client.Reading;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.ManifestDifference;
 import io.lattice.cp.document.ManifestDocuments;
+import io.lattice.cp.document.Restrictions;
 import io.lattice.cp.document.TenantDefaults;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupsService;
 import io.lattice.proto.peer.GroupsGrpc;
+import io.lattice.server.config.LatticeConfig;
 import java.util.SortedSet;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;

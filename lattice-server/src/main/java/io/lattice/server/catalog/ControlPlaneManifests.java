@@ -1,11 +1,11 @@
 package io.lattice.server.catalog;
 
-import io.lattice.cp.client.ControlPlaneException;
 import io.lattice.cp.agent.CpAgent;
 import io.lattice.cp.agent.RefusedManifest;
 import io.lattice.cp.cache.CacheLimits;
 import io.lattice.cp.client.ClientTls;
 import io.lattice.cp.client.ControlPlaneClient;
+import io.lattice.cp.client.ControlPlaneException;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.ManifestSource;

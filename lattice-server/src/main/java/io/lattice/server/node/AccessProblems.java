@@ -1,11 +1,11 @@
 package io.lattice.server.node;
 
-import io.lattice.server.catalog.ExposedControlPlane;
-import io.lattice.server.catalog.Manifests;
 import io.lattice.gateway.admission.Administration;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.inspect.Viewer;
 import io.lattice.proto.admin.TenantProblem;
+import io.lattice.server.catalog.ExposedControlPlane;
+import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
 import java.util.List;
 

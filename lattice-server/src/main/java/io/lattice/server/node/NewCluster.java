@@ -1,26 +1,26 @@
 package io.lattice.server.node;
 
-import io.lattice.gateway.rpc.MemberIds;
-import org.jspecify.annotations.Nullable;
-import io.lattice.proto.etcdserverpb.AlarmType;
-import io.lattice.proto.etcdserverpb.AlarmMember;
-import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.rpc.MemberIds;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.proto.etcdserverpb.AlarmMember;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.raft.ForcedCluster;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
+import io.lattice.statemachine.keyspace.Keyspace;
+import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// Implements `lattice start --force-new-cluster`: makes this node the only voter of its Raft
 /// groups before the node starts. Like etcd's option of that name, it recovers a cluster that has

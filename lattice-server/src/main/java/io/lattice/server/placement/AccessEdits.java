@@ -1,12 +1,9 @@
 package io.lattice.server.placement;
 
-import java.util.regex.Pattern;
-import java.util.Comparator;
-import java.util.Map;
-import io.lattice.cp.document.Restrictions;
 import com.google.common.collect.Maps;
 import io.grpc.Status;
 import io.lattice.cp.document.DocumentDraft;
+import io.lattice.cp.document.Restrictions;
 import io.lattice.cp.document.Revocations;
 import io.lattice.cp.manifest.AccessRules;
 import io.lattice.gateway.admission.Admitted;
@@ -14,11 +11,14 @@ import io.lattice.gateway.admission.Client;
 import io.lattice.gateway.admission.NodeIdentities;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.proto.manifest.TenantDocument;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /// Applies the rules of access to every edit of the catalog. Thread-safe.
 ///

@@ -1,7 +1,5 @@
 package io.lattice.server.placement;
 
-import java.util.Set;
-import io.lattice.server.recovery.LaterAccess;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.lattice.cp.document.ManifestDocuments;
@@ -18,6 +16,7 @@ import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.proto.peer.KeyspaceState;
 import io.lattice.proto.store.Residence;
 import io.lattice.proto.store.SwitchAttempt;
+import io.lattice.server.recovery.LaterAccess;
 import io.lattice.statemachine.keyspace.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,6 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Changes and erases tenants. The document is deleted last, so an interrupted erasure leaves one, and the

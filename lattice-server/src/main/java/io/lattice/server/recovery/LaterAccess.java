@@ -1,7 +1,5 @@
 package io.lattice.server.recovery;
 
-import java.util.TreeSet;
-import java.util.Objects;
 import io.lattice.cp.document.DocumentDraft;
 import io.lattice.cp.document.Revocations;
 import io.lattice.proto.manifest.Identities;
@@ -10,7 +8,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps a catalog that has gone back in time from admitting clients that a later one refuses.

@@ -1,12 +1,5 @@
 package io.lattice.server.node;
 
-import io.lattice.proto.etcdserverpb.RangeResponse;
-import java.util.function.Function;
-import java.util.Map;
-import io.lattice.proto.etcdserverpb.RangeRequest;
-import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
-import io.lattice.proto.etcdserverpb.AlarmType;
-import io.lattice.proto.etcdserverpb.AlarmRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,8 +7,13 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
+import io.lattice.proto.etcdserverpb.AlarmType;
 import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.etcdserverpb.RangeRequest;
+import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.raft.TestNode;
 import io.lattice.server.catalog.MembersFile;
 import io.lattice.server.config.LatticeConfig;
@@ -23,6 +21,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,6 +1,5 @@
 package io.lattice.statemachine.raft;
 
-import org.apache.ratis.util.function.CheckedConsumer;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StateStore;
@@ -16,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.util.function.CheckedConsumer;
 
 /// Rebuilds a Raft group's state while Ratis is not running the group, so that the state can seed
 /// another cluster. This is how a node is forced to start a cluster of its own. It applies the

@@ -1,7 +1,5 @@
 package io.lattice.cli.backup.commands;
 
-import io.lattice.statemachine.keyspace.Revision;
-import io.lattice.cli.terminal.BumpOptions;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import io.lattice.cli.backup.restore.Archive;
@@ -10,6 +8,7 @@ import io.lattice.cli.backup.restore.Importer;
 import io.lattice.cli.backup.restore.Restore;
 import io.lattice.cli.backup.restore.RestoreTarget;
 import io.lattice.cli.backup.restore.TenantArchive;
+import io.lattice.cli.terminal.BumpOptions;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.audit.Sentences;
@@ -20,6 +19,7 @@ import io.lattice.server.backup.format.SavedDocument;
 import io.lattice.server.backup.format.TimelineRoster;
 import io.lattice.server.backup.objects.Task;
 import io.lattice.server.catalog.RestoredCatalog;
+import io.lattice.statemachine.keyspace.Revision;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,10 +1,5 @@
 package io.lattice.cli.backup.restore;
 
-import java.util.stream.Collectors;
-import java.util.Set;
-import java.time.Instant;
-import io.lattice.proto.admin.ListTenantsRequest;
-import io.lattice.proto.admin.UpdateTenantRequest;
 import io.grpc.Status;
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.client.EtcdException;
@@ -15,7 +10,9 @@ import io.lattice.proto.admin.DescribeAccessRequest;
 import io.lattice.proto.admin.DescribeImportRequest;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
+import io.lattice.proto.admin.ListTenantsRequest;
 import io.lattice.proto.admin.TenantName;
+import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.proto.command.ImportStep;
 import io.lattice.proto.history.HistoryRecord;
 import io.lattice.proto.history.KeyChange;
@@ -34,9 +31,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /// Sends a history to a tenant of a running cluster, in parts that each become one command. It
 /// skips the changes that the tenant has already, so an interrupted import continues where it was.
