@@ -25,7 +25,7 @@ func (o *Operator) withCopy(settings site.Settings, options []string, use func(*
 		return err
 	}
 	var flags []string
-	if options == nil && sharesBackup {
+	if options == nil && settings.Backup {
 		// An empty node would refuse to bootstrap beside the original's backup.
 		flags = []string{"--force-new-cluster"}
 	}

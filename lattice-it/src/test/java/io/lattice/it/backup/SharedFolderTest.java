@@ -49,7 +49,7 @@ class SharedFolderTest {
 
     @Test
     void onlyANodeWithoutDataIsRefusedAFolderThatItCannotWrite() throws IOException {
-        Path mount = CLUSTERS.directory("mount");
+        Path mount = CLUSTERS.directory("mounted");
         TestCluster cluster = prepare("unwritable", mount.resolve("prod"), 1);
         Files.createFile(mount);
         assertThatThrownBy(cluster::startAll).hasMessageContaining("cannot write to " + mount);

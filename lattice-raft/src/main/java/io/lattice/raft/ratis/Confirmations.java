@@ -40,13 +40,13 @@ import org.apache.ratis.util.ProtoUtils;
 final class Confirmations {
     private final RaftServer server;
     private final Predicate<RaftGroupId> appending;
-    private final Divergence divergence;
+    private final DivergenceCheck divergence;
     private final VotesGiven votes = new VotesGiven();
 
     /// Creates the wrapper for one Ratis server.
     ///
     /// @param appending whether a group has a request with entries in flight
-    Confirmations(RaftServer server, Predicate<RaftGroupId> appending, Divergence divergence) {
+    Confirmations(RaftServer server, Predicate<RaftGroupId> appending, DivergenceCheck divergence) {
         this.divergence = divergence;
         this.server = server;
         this.appending = appending;

@@ -87,7 +87,7 @@ public final class RatisServer {
         /// not block.
         void stored(RaftGroupId group);
 
-        /// Reports that the leader contradicts this node's log ([Divergence]). Does not block.
+        /// Reports that the leader contradicts this node's log ([DivergenceCheck]). Does not block.
         void diverged(RaftGroupId group, String evidence);
 
         /// Returns the handler of peer requests for a group, given the 16 bytes of its id. There is

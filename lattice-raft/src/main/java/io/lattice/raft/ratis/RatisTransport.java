@@ -110,7 +110,7 @@ record RatisTransport(
                                     transport.stored,
                                     group -> transport.machines.apply(group).beforeLogWrite(),
                                     group -> transport.votes.sync(group.getUuid()),
-                                    new Divergence(
+                                    new DivergenceCheck(
                                             server,
                                             group -> transport.machines.apply(group).history(),
                                             transport.diverged))),

@@ -89,7 +89,7 @@ final class SerializedAppends {
     private final Consumer<RaftGroupId> beforeVote;
     private final Consumer<RaftGroupId> syncVote;
     private final Confirmations confirmations;
-    private final Divergence divergence;
+    private final DivergenceCheck divergence;
 
     /// One entry for each group that this process has opened.
     private final Map<RaftGroupId, Term> terms = new ConcurrentHashMap<>();
@@ -138,7 +138,7 @@ final class SerializedAppends {
             Consumer<RaftGroupId> stored,
             Consumer<RaftGroupId> beforeVote,
             Consumer<RaftGroupId> syncVote,
-            Divergence divergence) {
+            DivergenceCheck divergence) {
         this.stored = stored;
         this.beforeVote = beforeVote;
         this.syncVote = syncVote;
@@ -170,7 +170,7 @@ final class SerializedAppends {
             Consumer<RaftGroupId> stored,
             Consumer<RaftGroupId> beforeVote,
             Consumer<RaftGroupId> syncVote,
-            Divergence divergence) {
+            DivergenceCheck divergence) {
         SerializedAppends turns =
                 new SerializedAppends(
                         server,

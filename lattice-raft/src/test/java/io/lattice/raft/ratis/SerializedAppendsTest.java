@@ -66,7 +66,7 @@ class SerializedAppendsTest {
                     stored::add,
                     _ -> {},
                     _ -> {},
-                    new Divergence(
+                    new DivergenceCheck(
                             server(), _ -> new TermHistory(), (_, evidence) -> fail(evidence)));
 
     /// The first request of a term is handled on a thread of its own.

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param histories returns what a group's member remembers of its committed entries
 /// @param diverged receives the evidence, and ends the process
-record Divergence(
+record DivergenceCheck(
         RaftServer server,
         Function<RaftGroupId, TermHistory> histories,
         BiConsumer<RaftGroupId, String> diverged) {
