@@ -285,7 +285,13 @@ public final class GroupMember {
                 this::group,
                 host.settings().writes().requestTimeout(),
                 this::formed,
-                () -> isOpen() ? host.load().get() : LoadReply.getDefaultInstance());
+                () -> isOpen() ? host.load().get() : LoadReply.getDefaultInstance(),
+                this::onEarlierMember);
+    }
+
+    private void onEarlierMember(String caller) {
+        String self = host.settings().node().nodeId();
+        onStrayCall(new StrayCalls.Call(caller, self, group.id(), Map.of(), System.nanoTime()));
     }
 
     /// Returns the probe response that describes this node's log.
@@ -574,8 +580,11 @@ public final class GroupMember {
                 && called.compareAndSet(false, true)) {
             stayStopped(
                     StopMark.SECOND_CLUSTER,
-                    "the caller is node %s, with the members %s"
-                            .formatted(call.caller(), call.members()));
+                    "the caller is node "
+                            + call.caller()
+                            + (call.members().isEmpty()
+                                    ? ""
+                                    : ", with the members " + call.members()));
         }
     }
 

@@ -39,12 +39,14 @@ final class PeerRequestHandler implements PeerServer.Handler {
     private final Duration requestTimeout;
     private final Supplier<ProbeReply> formed;
     private final Supplier<LoadReply> load;
+    private final Consumer<String> earlierMembers;
 
     /// Creates the handler of one group.
     ///
     /// @param group supplies this node's current settings for the group
     /// @param formed supplies the probe response that describes this node's log
     /// @param load supplies the number of groups that this process leads
+    /// @param earlierMembers receives the nodes that have another log of the group
     PeerRequestHandler(
             GroupHandle handle,
             LocalDivision division,
@@ -53,7 +55,8 @@ final class PeerRequestHandler implements PeerServer.Handler {
             Supplier<GroupSettings> group,
             Duration requestTimeout,
             Supplier<ProbeReply> formed,
-            Supplier<LoadReply> load) {
+            Supplier<LoadReply> load,
+            Consumer<String> earlierMembers) {
         this.handle = handle;
         this.division = division;
         this.answers = answers;
@@ -62,6 +65,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
         this.requestTimeout = requestTimeout;
         this.formed = formed;
         this.load = load;
+        this.earlierMembers = earlierMembers;
     }
 
     @Override
@@ -83,6 +87,11 @@ final class PeerRequestHandler implements PeerServer.Handler {
     @Override
     public void forward(ForwardRequest request, Consumer<ForwardReply> callback) {
         handle.proposer().forward(request, callback);
+    }
+
+    @Override
+    public void onEarlierMember(String nodeId) {
+        earlierMembers.accept(nodeId);
     }
 
     @Override

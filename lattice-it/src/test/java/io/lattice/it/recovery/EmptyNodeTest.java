@@ -67,8 +67,10 @@ class EmptyNodeTest {
         cluster.startNode(0);
         assertThat(oldKeys()).isZero();
         cluster.startNode(1);
-        cluster.startNode(2);
         assertExits("ending the process", "calls it as a member of an earlier cluster");
+        assertThat(cluster.process(1).awaitExit(LIMIT)).isNotZero();
+        cluster.startNode(1);
+        cluster.startNode(2);
         cluster.startNode(0);
         assertExits("can't start", "calls it as a member of an earlier cluster");
 

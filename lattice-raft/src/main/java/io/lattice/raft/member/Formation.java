@@ -310,6 +310,15 @@ public final class Formation {
         return Optional.empty();
     }
 
+    /// Tells the other nodes that this node has another log of the group than theirs. This node does
+    /// not start, so a node that has bootstrapped the group alone would otherwise never learn that.
+    void announceEarlierLog() throws InterruptedException {
+        ProbeRequest notice = ProbeRequest.newBuilder().setEarlierMember(settings.nodeId()).build();
+        for (PeerAddress other : others(group.get())) {
+            var _ = ask(other.nodeId(), PeerRequest.newBuilder().setProbe(notice));
+        }
+    }
+
     /// Returns the founders of a log on another node that shares no founder with this node's log,
     /// or an empty list if there is no such log. Such a log was founded by a majority that had lost
     /// its disks while this node was down.

@@ -214,6 +214,7 @@ public final class GroupOpener {
             GroupSettings left = group.get();
             Optional<String> difference = difference(left, formation, gone.get());
             if (difference.isPresent()) {
+                formation.announceEarlierLog();
                 throw DirectoryException.ofOtherCluster(
                         "group %s was bootstrapped again while this node was away, or the other nodes run on data from before a recovery: %s. %s may have the only copy of some writes, so run `lattice recover` here first. To join the others without its data, move %s and %s aside."
                                 .formatted(

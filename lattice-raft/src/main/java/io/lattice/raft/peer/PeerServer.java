@@ -59,6 +59,10 @@ public final class PeerServer {
         /// Returns whether this node has a log, and which nodes founded it.
         ProbeReply probe();
 
+        /// Learns that a node has another log of the group, in which this node is a member. That
+        /// matters only if the group is open here.
+        default void onEarlierMember(String nodeId) {}
+
         /// Handles the request of a node with a new identity to become a member.
         void join(JoinRequest request, Consumer<JoinReply> callback);
 
@@ -145,7 +149,12 @@ public final class PeerServer {
                         handler.forward(
                                 request.getForward(),
                                 forwarded -> send(reply.setForward(forwarded)));
-                case PROBE -> send(reply.setProbe(handler.probe()));
+                case PROBE -> {
+                    if (!request.getProbe().getEarlierMember().isEmpty()) {
+                        handler.onEarlierMember(request.getProbe().getEarlierMember());
+                    }
+                    send(reply.setProbe(handler.probe()));
+                }
                 case JOIN -> handler.join(request.getJoin(), joined -> send(reply.setJoin(joined)));
                 case LEAVE -> handler.leave(request.getLeave(), left -> send(reply.setLeave(left)));
                 case LOAD -> send(reply.setLoad(handler.load()));
