@@ -102,7 +102,7 @@ class EtcdDirectoryTest {
         start();
         process.terminate(LIMIT);
         Command.Result restored = restore(database, target).orThrow();
-        assertThat(restored.out()).contains("restored revision 2 ");
+        assertThat(restored.out()).contains("restored revision 1000000002 ");
         assertThat(restored.err()).isEmpty();
     }
 

@@ -90,9 +90,13 @@ class ClosedEtcdTest {
         String files =
                 " --cert-file=%s.crt --key-file=%1$s.key --trusted-ca-file=%s --client-cert-auth"
                         .formatted(tls.folder().resolve(member.name), tls.ca());
+        // On loopback, the member at 127.0.0.2 calls from 127.0.0.1, which etcd would refuse too.
+        String anyAddress = " --peer-skip-client-san-verification";
         return ServerProcess.start(
                 member.name,
-                command(Tools.lattice(), words + files + files.replace(" --", " --peer-")),
+                command(
+                        Tools.lattice(),
+                        words + files + files.replace(" --", " --peer-") + anyAddress),
                 Map.of(),
                 CLUSTERS.directory(member.name + ".log"));
     }
