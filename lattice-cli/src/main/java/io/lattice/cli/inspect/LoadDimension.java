@@ -1,13 +1,13 @@
 package io.lattice.cli.inspect;
 
 import io.lattice.cli.terminal.KeyText;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.inspect.LoadRow;
 
 /// What the rows of the load are grouped by.
 public enum LoadDimension {
-    /// The certificate or user, and the host. Anonymous clients on loopback are told apart by their
-    /// ports.
+    /// The certificate or user, and the host.
     CLIENT,
     CONNECTION,
     USER,
@@ -24,8 +24,8 @@ public enum LoadDimension {
         }
         return VisibleText.line(
                 switch (this) {
-                    case CLIENT -> client(row);
-                    case CONNECTION -> at(row, row.getAddress());
+                    case CLIENT -> ClientId.at(name(row), row.getAddress()).toString();
+                    case CONNECTION -> new ClientId(name(row), row.getAddress()).toString();
                     case USER -> row.getUser().isEmpty() ? "(no user)" : row.getUser();
                     case PREFIX ->
                             !row.hasPrefix()
@@ -38,18 +38,7 @@ public enum LoadDimension {
                 });
     }
 
-    private static String client(LoadRow row) {
-        int colon = row.getAddress().lastIndexOf(':');
-        String host = colon < 0 ? row.getAddress() : row.getAddress().substring(0, colon);
-        boolean loopback = host.startsWith("127.") || host.equals("[::1]");
-        return at(row, loopback && name(row).isEmpty() ? row.getAddress() : host);
-    }
-
     private static String name(LoadRow row) {
         return row.getClient().isEmpty() ? row.getUser() : row.getClient();
-    }
-
-    private static String at(LoadRow row, String place) {
-        return name(row).isEmpty() ? place : name(row) + " at " + place;
     }
 }

@@ -8,6 +8,7 @@ import io.lattice.proto.peer.RelayedAdmission;
 import io.lattice.proto.peer.RelayedClient;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The grounds on which a call was assigned to its tenant. They travel with the call, so that it can
@@ -24,9 +25,13 @@ public final class Admitted {
 
     private final boolean looksAfter;
 
+    /// Is set once, before another thread sees the call.
+    private ClientId id;
+
     private Admitted(
             Connection connection, Tenant tenant, String method, boolean maintenance, Tenants now) {
         this.connection = connection;
+        this.id = connection.id();
         this.tenant = tenant;
         this.method = method;
         this.maintenance = maintenance;
@@ -63,6 +68,7 @@ public final class Admitted {
     /// Returns the grounds on which another node has admitted a call that it relays.
     public static Admitted relayed(RelayedClient call, Tenant tenant, Tenants now) {
         RelayedAdmission given = call.getAdmission();
+        ClientId id = new ClientId(call.getClientName(), call.getClientHost());
         Connection connection =
                 call.hasAdmission()
                         ? new Connection(
@@ -71,13 +77,15 @@ public final class Admitted {
                                         given.getServerName()),
                                 new Administration(
                                         Set.copyOf(given.getAdministratorsList()),
-                                        given.getDefaultTenantOpen()))
-                        : new Connection(Client.INSECURE, Administration.DEFAULT);
+                                        given.getDefaultTenantOpen()),
+                                id)
+                        : new Connection(Client.INSECURE, Administration.DEFAULT, id);
         return new Admitted(connection, tenant, call.getMethod(), given.getMaintenance(), now);
     }
 
     /// Adds these grounds to a call that is relayed.
     public void addTo(RelayedClient.Builder call) {
+        call.setClientName(id.name()).setClientHost(id.host());
         if (client().kind() == Client.Kind.CHECKED) {
             call.getAdmissionBuilder()
                     .addAllIdentities(client().identities())
@@ -101,6 +109,15 @@ public final class Admitted {
     /// Returns `context` with these grounds as the current ones.
     public Context in(Context context) {
         return context.withValue(KEY, this);
+    }
+
+    /// Names the client after the user of its token, unless its certificate names it.
+    void identify(Supplier<String> user) {
+        id = connection.identify(user);
+    }
+
+    public ClientId id() {
+        return id;
     }
 
     public Client client() {

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.lattice.cp.document.NameDistance;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Holds the client of one connection, and caches its rights until the manifest changes. Thread-safe.
@@ -15,11 +16,39 @@ final class Connection {
     /// The cached result. It is immutable, so a race only causes it to be computed again.
     private @Nullable Settled settled;
 
+    /// Whether the name in [#id] is a certificate's, and so does not depend on the call.
+    private final boolean named;
+
+    private volatile ClientId id;
+
     private record Settled(Tenants tenants, Rights rights) {}
 
-    Connection(Client client, Administration rules) {
+    Connection(Client client, Administration rules, ClientId id) {
         this.client = client;
         this.rules = rules;
+        this.id = id;
+        this.named = !id.name().isEmpty();
+    }
+
+    /// Returns the client of the connection's latest call.
+    ClientId id() {
+        return id;
+    }
+
+    /// Returns the client of a new call.
+    ///
+    /// @param user supplies the user of the call's token, or an empty string
+    ClientId identify(Supplier<String> user) {
+        ClientId last = id;
+        if (named) {
+            return last;
+        }
+        String name = ClientId.shortened(user.get());
+        if (!name.equals(last.name())) {
+            last = new ClientId(name, last.host());
+            id = last;
+        }
+        return last;
     }
 
     Client client() {

@@ -19,6 +19,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.lattice.gateway.methods.MethodTrait;
+import io.lattice.gateway.security.ClientName;
+import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.LongMessage;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
@@ -26,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,6 +86,10 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public static final Attributes.Key<BooleanSupplier> SEES_ALL_TENANTS =
             Attributes.Key.create("lattice-sees-all-tenants");
 
+    /// A connection attribute that supplies the client of the connection's latest call.
+    public static final Attributes.Key<Supplier<ClientId>> CLIENT_OF =
+            Attributes.Key.create("lattice-client-of");
+
     private static final Attributes.Key<Connection> CONNECTION =
             Attributes.Key.create("lattice-connection");
 
@@ -104,6 +111,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final MaintenanceCalls maintenance = new MaintenanceCalls();
     private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
+    private volatile BiFunction<Tenant, Metadata, String> users = (_, _) -> "";
 
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
@@ -143,12 +151,23 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         overQuota = callback;
     }
 
+    /// Sets the function that returns the user of a call's token, or an empty string. It must not block.
+    public void findUsersBy(BiFunction<Tenant, Metadata, String> lookup) {
+        users = lookup;
+    }
+
+    /// Expects [ClientName] to have seen the connection.
     @Override
     public Attributes transportReady(Attributes transport) {
-        Connection connection = new Connection(client(transport), administration);
+        ClientId id =
+                ClientId.at(
+                        Objects.requireNonNullElse(transport.get(ClientName.COMMON), ""),
+                        ClientAddresses.of(transport));
+        Connection connection = new Connection(client(transport), administration, id);
         Attributes.Builder settled =
                 transport.toBuilder()
                         .set(CONNECTION, connection)
+                        .set(CLIENT_OF, connection::id)
                         .set(SEES_ALL_TENANTS, () -> connection.seesAllTenants(tenants.get()))
                         .set(TENANT_OF, name -> charged(connection, name));
         Tenants now = tenants.get();
@@ -231,6 +250,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                     call, connectionOf(call).denial(headers.get(TENANT), now).asRuntimeException());
         }
         Tenant tenant = admitted.tenant();
+        admitted.identify(() -> users.apply(tenant, headers));
         StatusRuntimeException outdated = epochs.refusal(tenant.name(), headers);
         if (outdated != null) {
             return refuse(call, outdated);

@@ -14,6 +14,7 @@ import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.security.TokenKeys;
 import io.lattice.proto.peer.TokenHolder;
 import io.lattice.raft.GroupHandle;
+import io.lattice.statemachine.auth.AuthState;
 import io.lattice.statemachine.auth.Requester;
 import java.time.Clock;
 import java.time.Duration;
@@ -102,6 +103,17 @@ public final class Authentication {
                         .setUser(found.name())
                         .setAuthRevision(found.revision())
                         .build();
+    }
+
+    /// Returns the user of a call's token, or an empty string if it has none that is valid here.
+    public String user(Tenant tenant, Metadata headers) {
+        String token = Credentials.token(headers);
+        if (token == null) {
+            return "";
+        }
+        AuthState auth = group.auth(tenant.keyspace());
+        Requester found = auth.enabled() ? tokens.find(tenant, token, auth.revision()) : null;
+        return found == null ? "" : found.name();
     }
 
     /// Ends the idle streams whose users have lost access. Must be called periodically.

@@ -1,6 +1,5 @@
 package io.lattice.gateway.inspect;
 
-import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Context;
@@ -10,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.RefusedMessage;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Requests arrive on the event loop, and the service may respond from any thread.
 final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private static final int NAME_CHARS_MAX = 64;
     private static final int NOT_PENDING = -1;
 
     private final LoadMeter meter;
@@ -90,17 +89,13 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             ServerCall<?, ?> call, String tenant, String user, @Nullable ByteString prefix) {
         return new LoadTable.Label(
                 tenant,
-                shortened(
+                ClientId.shortened(
                         Objects.requireNonNullElse(
                                 call.getAttributes().get(ClientName.COMMON), "")),
-                shortened(user),
+                ClientId.shortened(user),
                 ClientAddresses.of(call.getAttributes()),
                 String.valueOf(call.getMethodDescriptor().getBareMethodName()),
                 prefix);
-    }
-
-    private static String shortened(String name) {
-        return Ascii.truncate(name, NAME_CHARS_MAX, "...");
     }
 
     @Override

@@ -50,7 +50,10 @@ class LiveTenantsTest {
     @Test
     void aConnectionIsSettledAnewForEachManifest() {
         Connection connection =
-                new Connection(Client.checked(Set.of("acme-client"), null), Administration.DEFAULT);
+                new Connection(
+                        Client.checked(Set.of("acme-client"), null),
+                        Administration.DEFAULT,
+                        ClientId.NODE);
         assertThat(connection.rights(tenants.get()).choose(null)).isSameAs(acme());
         assertThat(connection.rights(tenants.get())).isSameAs(connection.rights(tenants.get()));
 

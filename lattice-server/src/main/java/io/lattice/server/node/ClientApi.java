@@ -88,6 +88,7 @@ final class ClientApi {
                                 CallLoop::direct);
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
         this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
+        admission.findUsersBy(groups::user);
         admission.onOverQuota(load::countRefusal);
         this.exchange =
                 new ViewExchange(
@@ -108,8 +109,8 @@ final class ClientApi {
     /// Returns the filters of all connections, in calling order.
     List<ServerTransportFilter> filters() {
         return audit == null
-                ? List.of(admission, new ClientName(), telemetry.clientCertificates())
-                : List.of(audit, admission, new ClientName(), telemetry.clientCertificates());
+                ? List.of(new ClientName(), admission, telemetry.clientCertificates())
+                : List.of(audit, new ClientName(), admission, telemetry.clientCertificates());
     }
 
     private Stream<ServerServiceDefinition> services() {

@@ -1,5 +1,6 @@
 package io.lattice.server.node;
 
+import io.grpc.Metadata;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -293,6 +294,11 @@ final class GroupApi {
     /// Returns whether a keyspace follows an etcd that is out of reach.
     boolean isCutOff(int keyspace) {
         return relay.isCutOff(keyspace);
+    }
+
+    /// Returns the user of a call's token, or an empty string.
+    String user(Tenant tenant, Metadata headers) {
+        return authentication.user(tenant, headers);
     }
 
     LinearizableGate gate() {

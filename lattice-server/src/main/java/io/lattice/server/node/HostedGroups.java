@@ -1,7 +1,9 @@
 package io.lattice.server.node;
 
+import io.grpc.Metadata;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.routing.GroupServices;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
@@ -544,6 +546,12 @@ final class HostedGroups {
     @Nullable GroupServices methods(String group) {
         HostedGroup here = served(group);
         return here == null ? null : here.api().methods();
+    }
+
+    /// Returns the user of a call's token, or an empty string if this node cannot tell.
+    String user(Tenant tenant, Metadata headers) {
+        HostedGroup here = served(tenant.group());
+        return here == null ? "" : here.api().user(tenant, headers);
     }
 
     /// Returns this node's member of a group, or null if this node does not serve the group.
