@@ -1,5 +1,6 @@
 """Builds what the benchmarks run."""
 
+import pathlib
 import subprocess
 import sys
 
@@ -7,6 +8,11 @@ import sys
 def build_tools(root, *tools: str) -> None:
     if subprocess.run([root / "scripts" / "tools" / "build", *tools], check=False).returncode != 0:
         sys.exit(f"bench: {' and '.join(tools)} are built from Go; see above for what is missing")
+
+
+def installed(root: pathlib.Path, what: str) -> pathlib.Path:
+    """Returns the folder with the programs of Kubernetes ("all") or of kwok, and installs them if they are missing."""
+    return pathlib.Path(subprocess.check_output([root / "scripts" / "kubernetes" / "install", what], text=True).strip())
 
 
 def build(root, *tools: str) -> None:
