@@ -26,9 +26,10 @@ fullnameOverride: ""
 nameOverride: ""
 clusterDomain: cluster.local
 
-# Mutual TLS for clients and between the members. Set secretName or certManager.issuerRef when you install. Without
-# either, anything that reaches the pods can read and write all keys.
+# Mutual TLS for clients and between the members. Set one of secretName, certManager.issuerRef and insecure.
 tls:
+  # Runs without TLS. Anything that reaches the pods can then read and write all keys.
+  insecure: false
   # A Secret with tls.crt, tls.key and ca.crt.
   secretName: ""
   certManager:

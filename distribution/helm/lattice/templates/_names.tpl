@@ -42,6 +42,10 @@ the volumes and the members' addresses depend on it. Helm does not cache lookups
 {{- define "lattice.secret" -}}
 {{- if and .Values.tls.secretName .Values.tls.certManager.issuerRef -}}
 {{- fail "tls.secretName and tls.certManager.issuerRef cannot be used together. Remove one of them." -}}
+{{- else if and .Values.tls.insecure (or .Values.tls.secretName .Values.tls.certManager.issuerRef) -}}
+{{- fail "tls.insecure cannot be used together with tls.secretName or tls.certManager.issuerRef. Remove one of them." -}}
+{{- else if not (or .Values.tls.insecure .Values.tls.secretName .Values.tls.certManager.issuerRef) -}}
+{{- fail "no certificate is set. Set tls.certManager.issuerRef.name or tls.secretName. To run without TLS, so that anything that reaches the pods can read and write all keys, set tls.insecure=true. An existing release must keep the choice with which it was installed." -}}
 {{- else if .Values.tls.certManager.issuerRef -}}
 {{ include "lattice.name" . }}-tls
 {{- else -}}
