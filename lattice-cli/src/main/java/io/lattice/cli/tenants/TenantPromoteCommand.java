@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Promote a standby tenant, so that it serves clients. This cannot be undone.",
-            "It is refused unless `lattice backup follow` has found that the original tenant is suspended, or that its cluster has been silent for a minute."
+            "It is refused unless `lattice backup follow` has found that the original tenant is suspended and has saved its last writes, or that its cluster has been silent for a minute."
         })
 final class TenantPromoteCommand extends AdminCommand {
 
@@ -46,7 +46,7 @@ final class TenantPromoteCommand extends AdminCommand {
         boolean arriving = importer.isArriving();
         if (!force && importer.mayCompeteWithOriginal()) {
             throw new IOException(
-                    "tenant %s was not promoted, because its original may still accept writes. Suspend the original tenant, or stop its cluster and wait a minute. Then run `lattice backup follow --once`, act on its warnings, and promote again. If you have made sure that no client can reach the original, add --force instead."
+                    "tenant %s was not promoted, because its original may still accept writes, or have some that the standby lacks. Suspend the original tenant and run `lattice backup now` there, or stop its cluster and wait a minute. Then run `lattice backup follow --once`, act on its warnings, and promote again. If you have made sure that no client can reach the original, add --force instead."
                             .formatted(tenant));
         }
         importer.open(bump);

@@ -509,6 +509,27 @@ class LiveRestoreTest {
 
     @Test
     @Tag("faults")
+    void aPromotionIsRefusedWhileASuspendedOriginalHasUnsavedWrites() {
+        String seldom = BackedUpNode.sections(folder("unsaved"), "").replace("1s", "10m");
+        BackedUpNode node = BackedUpNode.start(CLUSTERS, "unsaved", seldom);
+        node.put("acme", "k", "saved");
+        node.run("backup", "now").orThrow();
+        List<String> follow = followIntoCopy(node, folder("unsaved"), "acme");
+        node.put("acme", "k", "last");
+        node.run("tenant", "suspend", "acme").orThrow();
+        node.run("backup", "now", "--tenant=_catalog").orThrow();
+
+        assertThat(run(follow, "--once").orThrow().out()).contains("its last writes may not be");
+        assertThat(node.run("tenant", "promote", "copy").err()).contains("that the standby lacks");
+
+        node.run("backup", "now").orThrow();
+        run(follow, "--once").orThrow();
+        node.run("tenant", "promote", "copy", "--bump-revision=0").orThrow();
+        assertThat(node.hash("copy").getFirst()).isEqualTo(3);
+    }
+
+    @Test
+    @Tag("faults")
     void aStandbyOfASilentOriginalIsPromotedWithoutForce() {
         WallClock clock = WallClock.create(CLUSTERS.directory("clock"));
         LatticeKind kind =

@@ -102,7 +102,7 @@ final class BackupFollowCommand implements Callable<Integer> {
                                 progress);
             }
             Standby standby = new Standby(archive, importer, timelineId != null, out);
-            if (once && standby.followOnce()) {
+            if (once && standby.followOnceForPromotion()) {
                 return ExitCode.OK;
             }
             // The standby repeats its own polls, and must notice a promotion during an outage.

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -44,6 +45,9 @@ final class OriginalCluster {
     /// The failure that the last warning named, or empty.
     private String reported = "";
 
+    /// While the original tenant is suspended: the second of the newest report at the time when that was noticed.
+    private @Nullable Long suspendedSecond;
+
     OriginalCluster(Archive archive, Importer importer, TimelineId timeline, PrintWriter out) {
         this.archive = archive;
         this.importer = importer;
@@ -52,7 +56,8 @@ final class OriginalCluster {
     }
 
     /// Stores the original's revocations in the standby's cluster, and returns whether the original has stopped taking
-    /// writes. If the revocations cannot be stored, it warns and returns false, which holds a promotion back.
+    /// writes: it is silent, or it is suspended and has no unsaved ones. If the revocations cannot be stored, it warns and
+    /// returns false, which holds a promotion back.
     ///
     /// @param last the newest segment, which the standby has
     boolean hasStopped(ObjectName last) throws IOException, InterruptedException {
@@ -69,15 +74,36 @@ final class OriginalCluster {
                         "lattice: warning: cannot apply the original cluster's revocations of client certificates, so the standby cannot be promoted without --force. It keeps following the backup, and tries again. Cause: "
                                 + reported);
             }
+            suspendedSecond = null;
             return false;
         }
         TenantDocument tenant = documents.tenants().get(timeline.tenant());
-        if (tenant != null && !LaterAccess.isActive(tenant)) {
+        if (tenant == null || LaterAccess.isActive(tenant)) {
+            suspendedSecond = null;
+        } else if (endsAfterSuspension(last)) {
             return true;
         }
         long silentSince = Instant.now().minus(SILENCE).getEpochSecond();
         return last.second() < silentSince
                 && !TimelineCoverage.isReportedSince(archive.store(), timeline.id(), silentSince);
+    }
+
+    /// Returns whether the last check has found the original tenant suspended.
+    boolean isSuspended() {
+        return suspendedSecond != null;
+    }
+
+    /// The suspension may reach the backup before the tenant's last writes do. Only a later report shows that a segment
+    /// is the last one.
+    private boolean endsAfterSuspension(ObjectName segment) throws IOException {
+        List<TimelineCoverage> reports =
+                TimelineCoverage.read(archive.store()).getOrDefault(timeline.id(), List.of());
+        if (suspendedSecond == null) {
+            suspendedSecond = reports.stream().mapToLong(TimelineCoverage::second).max().orElse(0);
+        }
+        long since = suspendedSecond;
+        return reports.stream()
+                .anyMatch(it -> it.idle() && it.second() > since && it.sequence() == segment.sequence());
     }
 
     /// Returns the newest catalog or manifest, which is empty if configuration files define the tenants.

@@ -36,6 +36,9 @@ public final class Standby {
     /// of it.
     private static final Duration GAP_WAIT = Duration.ofSeconds(30);
 
+    /// How long a suspended original may take to report that its last writes are saved.
+    private static final Duration LAST_WRITES_WAIT = Duration.ofSeconds(15);
+
     private static final int POLLS_PER_TIMELINE_CHECK = 30;
     private static final Duration AGE_PAUSE = Duration.ofSeconds(10);
 
@@ -143,6 +146,25 @@ public final class Standby {
         reportAge();
         checkOriginal();
         return true;
+    }
+
+    /// Does the same as [#followOnce]. If the original is suspended, it then waits briefly for its last writes, without
+    /// which a promotion is refused.
+    public boolean followOnceForPromotion() throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + LAST_WRITES_WAIT.toNanos();
+        while (followOnce()) {
+            if (!original.isSuspended() || !importer.mayCompeteWithOriginal()) {
+                return true;
+            }
+            if (System.nanoTime() - deadline >= 0) {
+                out.printf(
+                        "lattice: warning: the original tenant is suspended, but its last writes may not be in the backup yet, so the standby cannot be promoted without --force. Run `lattice backup now --tenant %s` in the original cluster, and then run this command again.%n",
+                        timeline.tenant());
+                return true;
+            }
+            Thread.sleep(POLL_PAUSE);
+        }
+        return false;
     }
 
     /// Stores what a promotion has to know about the original.
