@@ -27,6 +27,8 @@ record ChoiceWriter(
         boolean unreadBackup) {
     private static final String UNREAD =
             "any changes that only the backup has, which could not be compared. Certificates whose revocation is recorded only in the backup are accepted until the nodes can read it";
+    private static final String NEW_LOCATION =
+            "set backup.to to an empty location, because nodes without data do not create a cluster while their location has a backup or cannot be read";
 
     private static Choice.Builder choice(Kind kind, String title) {
         return Choice.newBuilder().setKind(kind).setTitle(title);
@@ -76,6 +78,9 @@ record ChoiceWriter(
             choice = choice(Kind.RESTORE, "Restore " + what + " from " + Losses.label(kept));
         } else if (kept != null) {
             choice = choice(Kind.FORCE, "Force " + names + " from the copy on " + kept.name());
+        }
+        if (kept == null && plan.groups().getFirst().isFirst() && (unreadBackup || !groups.getFirst().saved().isEmpty())) {
+            choice.addSteps(Installation.step(plan.members(), NEW_LOCATION));
         }
         choice.setCondition(condition(plan)).addAllSteps(steps.rebuild(plan));
         choice.addAllLosses(plan.losses()).addAllLosses(unreadBackup ? List.of(UNREAD) : List.of());

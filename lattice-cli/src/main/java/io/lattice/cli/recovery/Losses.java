@@ -51,6 +51,11 @@ record Losses(SurveyedGroup group, DataCopy kept) {
     /// Names all that is lost if the group begins again with the kept copy.
     List<String> all() {
         List<String> losses = with(group.members(null).keySet());
+        if (kept.data().getCorrupt()) {
+            losses.add(
+                    "the correct data of some keys, because a CORRUPT alarm says that the data of %s differed from the majority's"
+                            .formatted(kept.name()));
+        }
         SavedCluster point = group.point(kept);
         Set<String> logs = group.nodesWith(kept::isOfSameCluster);
         if (point != null) {

@@ -81,11 +81,12 @@ record NodeCommands(
                 .formatted(backup, point.options(), quote(tenant));
     }
 
-    String force(long bump, Map<String, String> members) {
-        return "%slattice force%s%s %s"
+    String force(long bump, boolean corrupt, Map<String, String> members) {
+        return "%slattice force%s%s%s %s"
                 .formatted(
                         user.isEmpty() ? "" : asUser(user) + " ",
                         raise(bump),
+                        corrupt ? " --allow-corrupt" : "",
                         naming(members),
                         node);
     }

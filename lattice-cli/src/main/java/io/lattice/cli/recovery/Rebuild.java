@@ -85,6 +85,13 @@ record Rebuild(
         return losses.stream().distinct().toList();
     }
 
+    /// Returns whether a CORRUPT alarm names one of the kept copies.
+    boolean keepsCorrupt() {
+        return groups.stream()
+                .map(group -> keptOf(group, kept))
+                .anyMatch(copy -> copy != null && copy.data().getCorrupt());
+    }
+
     boolean needsTakeOver() {
         return kept != null
                 && groups.stream()

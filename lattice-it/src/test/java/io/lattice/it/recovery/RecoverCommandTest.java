@@ -20,6 +20,9 @@ import io.lattice.it.cluster.Etcdctl;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
+import io.lattice.proto.etcdserverpb.AlarmType;
+import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.recovery.RecoveryAdvice;
 import io.lattice.proto.recovery.RecoveryAdvice.Choice;
 import java.io.IOException;
@@ -245,6 +248,38 @@ class RecoverCommandTest {
                         "any changes that only the backup has in the users and roles of tenant default");
         follow(force);
         awaitServed("first");
+    }
+
+    @Test
+    void theStepsForACorruptSurvivorAndForAnUnreadableBackupAreNotRefused() {
+        start("corrupt", 3, 3);
+        awaitServed("first");
+        grown.put(0, "acme", "key", "last");
+        var maintenance = MaintenanceGrpc.newBlockingStub(cluster.client(0).channel());
+        var _ =
+                maintenance.alarm(
+                        AlarmRequest.newBuilder()
+                                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                                .setAlarm(AlarmType.CORRUPT)
+                                .setMemberID(cluster.client(0).statusProbe().getHeader().getMemberId())
+                                .build());
+        lose(1, 2);
+        cluster.takeDown(0);
+
+        assertThat(lattice("lattice recover --config " + cluster.node(0).config()).orThrow().out())
+                .doesNotContain("n1 has all that the others have");
+        Choice force = advice(0, "--keep n1 ", START, FORCE).getChoices(1);
+        assertThat(force.getLossesList()).anyMatch(loss -> loss.contains("CORRUPT alarm"));
+        force.getStepsList().stream()
+                .flatMap(step -> step.getCommandsList().stream())
+                .filter(command -> command.startsWith("lattice force"))
+                .forEach(command -> run(0, command));
+        assertThat(force.toString()).contains("--allow-corrupt");
+
+        cluster.wipe(0);
+        shell("rm -r %s; touch %<s".formatted(CLUSTERS.directory("corrupt-backup")));
+        assertThat(advice(0, START, GIVE_UP).getChoices(1).getSteps(0).getText())
+                .startsWith("set backup.to to an empty location");
     }
 
     @Test

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
@@ -34,13 +35,13 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
     /// or was still fetching it.
     ///
     /// @param scratch a directory that does not exist yet
-    /// @param reader receives the state, unless it is pending
+    /// @param reader receives the state and the member's Raft identity, unless the state is pending
     /// @throws DirectoryException if the node would refuse to start on its directories
     public static @Nullable StoppedMember read(
             NodeSettings node,
             GroupSettings group,
             Path scratch,
-            Consumer<OfflineState.Replayed> reader)
+            BiConsumer<OfflineState.Replayed, String> reader)
             throws IOException {
         Path data = scratch.resolve("data");
         Path wal = scratch.resolve("wal");
@@ -60,7 +61,7 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
             }
             return FileTrees.exists(group.storeDirectory(node.dataDirectory()))
                             && !founders.isFetching(group.id())
-                    ? replay(node, copy, group, founders, reader)
+                    ? replay(node, copy, group, founders, state -> reader.accept(state, identity.raftId()))
                     : null;
         } catch (AccessDeniedException | NoSuchFileException e) {
             throw new IOException(

@@ -115,6 +115,14 @@ public final class NewCluster {
 
     /// The forced node gets a new member id, so the alarm would no longer keep it from serving reads.
     private static void requireNotCorrupt(ReadView state, String raftId) throws IOException {
+        if (isCorrupt(state, raftId)) {
+            throw new IOException(
+                    "this node was not forced, because a CORRUPT alarm names it: its data differed from the majority's. Recover from another node or from the backup. If no other copy is left, run `lattice force --allow-corrupt`.");
+        }
+    }
+
+    /// Returns whether a CORRUPT alarm names a member.
+    static boolean isCorrupt(ReadView state, String raftId) {
         AlarmMember own =
                 AlarmMember.newBuilder()
                         .setMemberID(MemberIds.of(state.agreedMembers(), raftId))
@@ -122,10 +130,10 @@ public final class NewCluster {
                         .build();
         for (Keyspace keyspace : state.keyspaces().all()) {
             if (keyspace.alarms().contains(own)) {
-                throw new IOException(
-                        "this node was not forced, because a CORRUPT alarm names it: its data differed from the majority's. Recover from another node or from the backup. If no other copy is left, run `lattice force --allow-corrupt`.");
+                return true;
             }
         }
+        return false;
     }
 
     private static Placement withMembers(

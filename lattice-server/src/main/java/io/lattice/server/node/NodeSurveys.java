@@ -91,6 +91,7 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
                             .setLogId(group.member().logId())
                             .setLeads(current && raft.isReadyLeader())
                             .setStalled(!current)
+                            .setCorrupt(NewCluster.isCorrupt(view, raft.view().raftId()))
                             .setUnapplied(Math.max(0, end.index() - view.appliedIndex()));
             raft.members().forEach(member -> copy.putAddresses(member.nodeId(), member.address()));
             return copy.build();
@@ -122,13 +123,14 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
                                 RaftMapping.node(config),
                                 RaftMapping.group(config, placement),
                                 scratch.resolve("member"),
-                                state ->
+                                (state, raftId) ->
                                         copy.mergeFrom(
                                                 copy(
                                                                 placement.group(),
                                                                 state.end(),
                                                                 state.view(),
                                                                 state.committed())
+                                                        .setCorrupt(NewCluster.isCorrupt(state.view(), raftId))
                                                         .build()));
                 if (member != null) {
                     survey.putCopies(

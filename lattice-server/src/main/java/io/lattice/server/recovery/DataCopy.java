@@ -31,9 +31,11 @@ public record DataCopy(
         return !isBackup && !other.isBackup && (own == theirs || own == 0 || theirs == 0);
     }
 
-    /// Returns whether this copy provably has every acknowledged write of another.
+    /// Returns whether this copy provably has every acknowledged write of another. Revisions prove nothing about a copy that
+    /// a CORRUPT alarm names, but a leader's counts, because its majority needs no recovery.
     public boolean contains(DataCopy other) {
-        return name.equals(other.name) || Difference.of(other, this).isHarmless();
+        boolean trusted = !data.getCorrupt() || data.getLeads();
+        return name.equals(other.name) || (trusted && Difference.of(other, this).isHarmless());
     }
 
     /// Returns those of some copies that together have all of their data. Of equal ones, it returns the first.
