@@ -80,6 +80,7 @@ public record GrownCluster(TestCluster cluster) {
                 Files.writeString(
                         config,
                         Files.readString(config).replace("default_tenant_open = false", ""));
+                Files.deleteIfExists(cluster.node(node).stores().getFirst().resolve("CLOSED"));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

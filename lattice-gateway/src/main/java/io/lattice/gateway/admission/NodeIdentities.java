@@ -64,7 +64,7 @@ public final class NodeIdentities implements AddressCheck.Nodes {
         this.calling = calling;
     }
 
-    /// Returns the certificate with which this node calls the others, or null if it has none.
+    @Override
     public @Nullable X509Certificate own() {
         return calling == null ? null : calling.certificate();
     }

@@ -11,13 +11,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Compares the address of a caller on the Raft port with the subject alternative names of its
 /// certificate, as etcd does on its peer port (`checkCertSAN`). A certificate matches if it names
-/// neither hosts nor addresses, if it names the address, or if DNS connects one of its hosts with the
-/// address.
+/// the address, or if DNS connects one of its hosts with the address.
+///
+/// etcd also lets a certificate without hosts and addresses match every address. That is what most clients have, so
+/// [Rule#EXCEPT_NODES] does so only if this node calls the others with such a certificate itself.
 ///
 /// Thread-safe. Each DNS lookup has a thread of its own, because the resolver blocks in native code.
 public final class AddressCheck implements PeerTls.Addresses {
@@ -47,6 +50,9 @@ public final class AddressCheck implements PeerTls.Addresses {
         /// Returns the hosts of the nodes' Raft addresses.
         Collection<String> hosts();
 
+        /// Returns the certificate with which this node calls the others, or null if it has none.
+        @Nullable X509Certificate own();
+
         /// Returns whether a certificate may call a method wherever it comes from, although it is not
         /// valid for any of those hosts.
         boolean recognizes(X509Certificate certificate, String method);
@@ -75,9 +81,8 @@ public final class AddressCheck implements PeerTls.Addresses {
     @Override
     public CompletableFuture<Boolean> matches(X509Certificate certificate, InetAddress address) {
         List<String> names = SubjectNames.alternative(certificate, SubjectNames.DNS_NAME);
-        List<String> addresses = SubjectNames.alternative(certificate, SubjectNames.IP_ADDRESS);
         if (isExempt(certificate, "")
-                || (names.isEmpty() && addresses.isEmpty())
+                || (namesNoHost(certificate) && admitsWithoutHost())
                 || PeerCheck.namesAddress(certificate, address)) {
             return CompletableFuture.completedFuture(true);
         }
@@ -96,6 +101,16 @@ public final class AddressCheck implements PeerTls.Addresses {
                     }
                 });
         return found.completeOnTimeout(false, LOOKUP_SECONDS_MAX, TimeUnit.SECONDS);
+    }
+
+    private boolean admitsWithoutHost() {
+        X509Certificate own = nodes.own();
+        return rule == Rule.STRICT || own == null || namesNoHost(own);
+    }
+
+    private static boolean namesNoHost(X509Certificate certificate) {
+        return SubjectNames.alternative(certificate, SubjectNames.DNS_NAME).isEmpty()
+                && SubjectNames.alternative(certificate, SubjectNames.IP_ADDRESS).isEmpty();
     }
 
     /// Java's reverse lookup returns only one of an address's names, where etcd tries all of them. The

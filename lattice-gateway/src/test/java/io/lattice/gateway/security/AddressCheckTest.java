@@ -10,7 +10,6 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AddressCheckTest {
     private DevCertificates authority;
 
-    private record Hosts(Collection<String> hosts) implements AddressCheck.Nodes {
+    private record Hosts(Collection<String> hosts, X509Certificate own) implements AddressCheck.Nodes {
         @Override
         public boolean recognizes(X509Certificate certificate, String method) {
             return false;
@@ -30,10 +29,13 @@ class AddressCheckTest {
         authority = DevCertificates.createCa(directory, Instant.now());
     }
 
+    private static X509Certificate leaf(TlsFiles files) throws IOException {
+        return TlsMaterial.load(files).chain().getFirst();
+    }
+
     private static boolean matches(AddressCheck check, TlsFiles files, String address)
             throws IOException {
-        X509Certificate certificate = TlsMaterial.load(files).chain().getFirst();
-        return check.matches(certificate, InetAddress.ofLiteral(address)).join();
+        return check.matches(leaf(files), InetAddress.ofLiteral(address)).join();
     }
 
     @ParameterizedTest
@@ -49,15 +51,19 @@ class AddressCheckTest {
             AddressCheck.Rule rule, String nodeHost, String from, boolean admitted)
             throws IOException {
         TlsFiles server = authority.createServer("n1", "n1", "10.0.0.7");
+        AddressCheck check = new AddressCheck(rule, new Hosts(List.of(nodeHost), leaf(server)));
 
-        assertThat(matches(new AddressCheck(rule, new Hosts(List.of(nodeHost))), server, from))
-                .isEqualTo(admitted);
+        assertThat(matches(check, server, from)).isEqualTo(admitted);
     }
 
-    @Test
-    void aCertificateWithoutHostsMatchesEveryAddress() throws IOException {
-        AddressCheck strict = new AddressCheck(AddressCheck.Rule.STRICT, new Hosts(List.of()));
+    @ParameterizedTest
+    @CsvSource({"STRICT, true, true", "EXCEPT_NODES, true, false", "EXCEPT_NODES, false, true"})
+    void aCertificateWithoutHostsMatchesAsInEtcdOrIfTheNodesHaveNoneEither(
+            AddressCheck.Rule rule, boolean ownHasHosts, boolean admitted) throws IOException {
+        TlsFiles caller = authority.createClient("anna");
+        TlsFiles own = ownHasHosts ? authority.createServer("n1", "n1", "10.0.0.7") : caller;
+        AddressCheck check = new AddressCheck(rule, new Hosts(List.of(), leaf(own)));
 
-        assertThat(matches(strict, authority.createClient("anna"), "10.0.0.8")).isTrue();
+        assertThat(matches(check, caller, "10.0.0.8")).isEqualTo(admitted);
     }
 }

@@ -26,6 +26,7 @@ import io.lattice.proto.etcdserverpb.SnapshotRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +52,9 @@ class CopyAccessTest {
         Path config = lattice.node(0).config();
         lattice.takeDown(0);
         Files.writeString(config, change.apply(Files.readString(config)));
+        for (String mark : List.of("CLOSED", "ADMINISTRATORS")) {
+            Files.deleteIfExists(lattice.node(0).stores().getFirst().resolve(mark));
+        }
         lattice.startNode(0);
     }
 

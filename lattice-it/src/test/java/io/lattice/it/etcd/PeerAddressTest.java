@@ -89,6 +89,7 @@ class PeerAddressTest {
         assertThat(admits("named", HERE)).isTrue();
         assertThat(admits("other", ELSEWHERE)).isTrue();
         assertThat(admits("other", HERE)).isFalse();
+        assertThat(admits("placeless", HERE)).isFalse();
     }
 
     private void issue(TestCertificates authority) {

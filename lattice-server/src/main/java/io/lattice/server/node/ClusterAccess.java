@@ -34,6 +34,7 @@ import io.lattice.server.admin.BackupHandlers;
 import io.lattice.server.admin.TenantDirectory;
 import io.lattice.server.adoption.AdoptionHandlers;
 import io.lattice.server.adoption.AdoptionResources;
+import io.lattice.server.catalog.ConfiguredClosing;
 import io.lattice.server.catalog.FollowedCatalog;
 import io.lattice.server.catalog.IdentityExchange;
 import io.lattice.server.catalog.LifeKeeper;
@@ -78,6 +79,7 @@ final class ClusterAccess implements AutoCloseable {
     private final LiveTenants tenants;
     private final SeenIdentities seen;
     private final SeenNames seenNames;
+    private final ConfiguredClosing closing;
     private final IdentityExchange exchange;
     private final NodeIntroductions introductions;
     private final RememberedRevocations revocations;
@@ -115,7 +117,7 @@ final class ClusterAccess implements AutoCloseable {
 
     /// Creates the parts, without opening a connection or starting a thread.
     ///
-    /// @throws IOException if a file in the data directory is damaged
+    /// @throws IOException if a file in the data directory is damaged, or the configuration would open a closed node
     ClusterAccess(
             LatticeConfig config,
             Manifests manifests,
@@ -128,6 +130,8 @@ final class ClusterAccess implements AutoCloseable {
         String defaultTenant = config.tenants().defaultTenant();
         this.config = config;
         this.manifests = manifests;
+        this.closing = new ConfiguredClosing(config);
+        closing.requireKept(manifests.source().current().access());
         this.seen =
                 new SeenIdentities(
                         dataDir, manifests.source(), Set.copyOf(config.admin().identities()));
@@ -377,6 +381,7 @@ final class ClusterAccess implements AutoCloseable {
         }
         lifeKeeper.start();
         spareRestores.start();
+        closing.record();
         seen.startSaving();
         seenNames.startSaving();
         if (!config.grpc().insecure()) {

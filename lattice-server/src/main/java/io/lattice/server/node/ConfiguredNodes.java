@@ -8,6 +8,7 @@ import io.lattice.server.config.LatticeConfig;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// What a node that has not opened its data knows of the others: their configured hosts, and that they
 /// may share its certificate. Thread-safe.
@@ -25,8 +26,13 @@ record ConfiguredNodes(LatticeConfig.Cluster cluster, SwappableTls calling)
     }
 
     @Override
+    public @Nullable X509Certificate own() {
+        return calling.certificate();
+    }
+
+    @Override
     public boolean recognizes(X509Certificate certificate, String method) {
-        X509Certificate own = calling.certificate();
+        X509Certificate own = own();
         return own != null && ClientIdentities.of(own).equals(ClientIdentities.of(certificate));
     }
 }

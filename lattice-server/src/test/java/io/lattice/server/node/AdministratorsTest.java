@@ -163,10 +163,23 @@ final class AdministratorsTest {
         }
     }
 
+    @Test
+    void aNodeDoesNotStartWithoutASettingThatHasClosedIt() throws Exception {
+        start(ACCESS).stop();
+
+        assertThatThrownBy(() -> start(ACCESS.replace("identities = [\"operator\"]", "")))
+                .hasMessageContainingAll("last ran with admin.identities", "ADMINISTRATORS");
+        assertThatThrownBy(() -> start(ACCESS.replace("default_tenant_open = false", "")))
+                .hasMessageContainingAll("last ran with tenants.default_tenant_open", "CLOSED");
+        start(ACCESS.replace("operator", "successor")).stop();
+    }
+
     /// The node is in the state in which an upgrade leaves an open cluster with tenants.
     @Test
     void anOpenClusterWithCustomersIsAdministeredOnlyByListedCertificates() throws Exception {
         start(ACCESS).stop();
+        Files.delete(root.resolve("data/CLOSED"));
+        Files.delete(root.resolve("data/ADMINISTRATORS"));
         String open = ACCESS.substring(ACCESS.indexOf("[tenants.tenant.default]"));
         assertThatThrownBy(() -> start(open.replace("\"acme\"", "\"acme\", \"new\"")))
                 .hasMessageContaining("the cluster is open");
