@@ -70,7 +70,8 @@ record ChartSteps(Map<String, String> environment, String pod) implements Instal
         } else if (kept != null) {
             String from = "recover.from=%s/%016x".formatted(kept.name(), kept.data().getLogId());
             String bump = "recover.bumpRevision=" + plan.bump();
-            String recover = upgrade(replicas, from, bump, "recover.allowCorrupt=" + plan.keepsCorrupt());
+            String recover =
+                    upgrade(replicas, from, bump, "recover.allowCorrupt=" + plan.keepsCorrupt());
             steps.add(step("recover. The other pods move their data aside", recover));
             steps.add(step("clear the value", upgrade("recover.from=")));
         } else {

@@ -79,7 +79,9 @@ record ChoiceWriter(
         } else if (kept != null) {
             choice = choice(Kind.FORCE, "Force " + names + " from the copy on " + kept.name());
         }
-        if (kept == null && plan.groups().getFirst().isFirst() && (unreadBackup || !groups.getFirst().saved().isEmpty())) {
+        if (kept == null
+                && plan.groups().getFirst().isFirst()
+                && (unreadBackup || !groups.getFirst().saved().isEmpty())) {
             choice.addSteps(Installation.step(plan.members(), NEW_LOCATION));
         }
         choice.setCondition(condition(plan)).addAllSteps(steps.rebuild(plan));

@@ -65,7 +65,9 @@ record SystemdSteps(SurveyedCluster cluster, NodeCommands commands) implements I
                 plan.groups().stream()
                         .anyMatch(
                                 it -> it.listed() && !it.layoutOn(node).equals(plan.firstGroup()));
-        String force = commands.force(plan.bump(), plan.keepsCorrupt(), changes ? plan.firstGroup() : Map.of());
+        String force =
+                commands.force(
+                        plan.bump(), plan.keepsCorrupt(), changes ? plan.firstGroup() : Map.of());
         return step(Set.of(node), "make the node the only voter" + ownOptions(node), force);
     }
 

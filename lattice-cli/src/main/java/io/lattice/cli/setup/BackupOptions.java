@@ -1,14 +1,16 @@
 package io.lattice.cli.setup;
 
+import io.lattice.cli.backup.commands.S3Access;
 import io.lattice.server.backup.objects.Location;
-import io.lattice.server.config.ConfigLoader;
+import io.lattice.server.backup.objects.S3Options;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tomlj.Toml;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -21,34 +23,20 @@ final class BackupOptions {
             names = "--backup",
             paramLabel = "URL",
             description =
-                    "The location of the continuous backup: s3://bucket/prefix, or the absolute path of a folder that all hosts share.")
+                    "The location of the continuous backup: s3://bucket/prefix, or the absolute path of a folder that all hosts share. The file of --s3-credentials is copied to each host.")
     private @Nullable String to;
 
-    @Option(
-            names = "--s3-credentials",
-            paramLabel = "FILE",
-            description = "An AWS credentials file, which is copied into each host's folder.")
-    private @Nullable Path credentials;
+    @Mixin private S3Access access = new S3Access();
 
-    @Option(
-            names = "--s3-instance-credentials",
-            description = "Take the credentials from each host's instance metadata service.")
-    private boolean instanceCredentials;
-
-    @Option(
-            names = "--s3-endpoint",
-            paramLabel = "URL",
-            description = "The URL of the S3 server, if it is not Amazon's.")
-    private @Nullable String endpoint;
-
-    @Option(names = "--s3-region", paramLabel = "REGION", description = "The bucket's region.")
-    private @Nullable String region;
+    /// The options for S3, once [#check] has accepted them.
+    private S3Options s3 = S3Options.NONE;
 
     boolean isGiven() {
         return to != null;
     }
 
     void check(CommandSpec spec) {
+        s3 = access.over(S3Options.NONE, spec);
         String mistake = mistake();
         if (mistake != null) {
             throw new ParameterException(spec.commandLine(), mistake);
@@ -74,26 +62,19 @@ final class BackupOptions {
             return "the backup cannot be in %s, because it would be lost with the node. Give a folder that all hosts share, or an S3 bucket."
                     .formatted(path);
         }
-        return credentials != null || instanceCredentials || endpoint != null || region != null
+        return !s3.equals(S3Options.NONE)
                 ? "the options for S3 can be used only with --backup s3://bucket/prefix"
                 : null;
     }
 
     private @Nullable String mistakeOfBucket() {
-        if ((credentials != null) == instanceCredentials) {
+        Path credentials = s3.credentials();
+        if ((credentials != null) == s3.instanceCredentials()) {
             return "a backup in S3 needs either --s3-credentials FILE or --s3-instance-credentials";
         }
-        if (credentials != null
-                && !(Files.isRegularFile(credentials) && Files.isReadable(credentials))) {
-            return "cannot read the file %s of --s3-credentials".formatted(credentials);
-        }
-        if (endpoint != null && !ConfigLoader.allows("backup.s3_endpoint", endpoint)) {
-            return "invalid value \"%s\" for --s3-endpoint: expected a URL such as https://s3.example.com"
-                    .formatted(endpoint);
-        }
-        return region != null && !ConfigLoader.allows("backup.s3_region", region)
-                ? "invalid value \"%s\" for --s3-region: expected a name such as eu-west-1"
-                        .formatted(region)
+        return credentials != null
+                        && !(Files.isRegularFile(credentials) && Files.isReadable(credentials))
+                ? "cannot read the file %s of --s3-credentials".formatted(credentials)
                 : null;
     }
 
@@ -108,10 +89,10 @@ final class BackupOptions {
         }
         return "[backup]\n"
                 + line("to", Location.parse(to))
-                + line("s3_endpoint", endpoint)
-                + line("s3_region", region)
-                + line("s3_credentials_path", credentials == null ? null : CREDENTIALS)
-                + (instanceCredentials ? "s3_instance_credentials = true\n" : "");
+                + line("s3_endpoint", s3.endpoint())
+                + line("s3_region", s3.region())
+                + line("s3_credentials_path", s3.credentials() == null ? null : CREDENTIALS)
+                + (s3.instanceCredentials() ? "s3_instance_credentials = true\n" : "");
     }
 
     private static String line(String key, @Nullable Object value) {
@@ -122,12 +103,10 @@ final class BackupOptions {
 
     /// Copies the file that the section names into a host's folder.
     void copyCredentials(Path node) throws IOException {
+        Path credentials = s3.credentials();
         if (credentials != null) {
-            Path copy =
-                    Files.createFile(
-                            node.resolve(CREDENTIALS),
-                            PosixFilePermissions.asFileAttribute(
-                                    PosixFilePermissions.fromString("rw-------")));
+            Path copy = node.resolve(CREDENTIALS);
+            FileTrees.createPrivateFile(copy);
             Files.write(copy, Files.readAllBytes(credentials));
         }
     }

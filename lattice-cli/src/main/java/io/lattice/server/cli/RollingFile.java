@@ -11,7 +11,6 @@ import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
@@ -24,8 +23,6 @@ import java.util.Set;
 /// files. Access that the operator has given to the file's group is kept across rotations.
 final class RollingFile {
     private static final long SIZE_CHECK_MS = 100;
-    private static final Set<PosixFilePermission> OWNER =
-            PosixFilePermissions.fromString("rw-------");
     private static final Set<PosixFilePermission> OTHERS =
             PosixFilePermissions.fromString("------rwx");
 
@@ -80,11 +77,11 @@ final class RollingFile {
             boolean created = Files.notExists(file);
             if (created) {
                 FileTrees.createDirectories(Objects.requireNonNull(file.getParent()));
-                Files.newByteChannel(
-                                file,
-                                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-                                PosixFilePermissions.asFileAttribute(OWNER))
-                        .close();
+                // A link may point to a file that is not there yet.
+                FileTrees.createPrivateFile(
+                        Files.isSymbolicLink(file)
+                                ? file.resolveSibling(Files.readSymbolicLink(file))
+                                : file);
             }
             super.openFile(name);
             restrict(file, created && Files.exists(previous) ? previous : file);

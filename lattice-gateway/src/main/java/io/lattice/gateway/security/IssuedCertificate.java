@@ -19,11 +19,13 @@ public record IssuedCertificate(X509Certificate certificate, PrivateKey key) {
     /// @throws IOException if a file can't be written, or one of that name exists
     public void write(Path certificateFile, Path keyFile) throws IOException {
         try {
-            write(certificateFile, "CERTIFICATE", certificate.getEncoded(), "rw-r--r--");
+            write(certificateFile, "CERTIFICATE", certificate.getEncoded());
         } catch (CertificateEncodingException e) {
             throw new IllegalStateException("internal error: a certificate has no encoding", e);
         }
-        write(keyFile, "PRIVATE KEY", key.getEncoded(), "rw-------");
+        Files.setPosixFilePermissions(
+                certificateFile, PosixFilePermissions.fromString("rw-r--r--"));
+        write(keyFile, "PRIVATE KEY", key.getEncoded());
     }
 
     /// Replaces the two files, once both replacements are complete.
@@ -37,11 +39,9 @@ public record IssuedCertificate(X509Certificate certificate, PrivateKey key) {
         FileTrees.moveOver(newCertificate, certificateFile);
     }
 
-    private static void write(Path file, String type, byte[] der, String mode) throws IOException {
+    private static void write(Path file, String type, byte[] der) throws IOException {
         FileTrees.createDirectories(file.toAbsolutePath().resolveSibling(""));
-        // The mode is set as the file is created, so that a key is never readable by others.
-        Files.createFile(
-                file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)));
+        FileTrees.createPrivateFile(file);
         String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
         Files.writeString(
                 file,

@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AddressCheckTest {
     private DevCertificates authority;
 
-    private record Hosts(Collection<String> hosts, X509Certificate own) implements AddressCheck.Nodes {
+    private record Hosts(Collection<String> hosts, X509Certificate own)
+            implements AddressCheck.Nodes {
         @Override
         public boolean recognizes(X509Certificate certificate, String method) {
             return false;

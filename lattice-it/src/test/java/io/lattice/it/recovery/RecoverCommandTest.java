@@ -261,7 +261,8 @@ class RecoverCommandTest {
                         AlarmRequest.newBuilder()
                                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                                 .setAlarm(AlarmType.CORRUPT)
-                                .setMemberID(cluster.client(0).statusProbe().getHeader().getMemberId())
+                                .setMemberID(
+                                        cluster.client(0).statusProbe().getHeader().getMemberId())
                                 .build());
         lose(1, 2);
         cluster.takeDown(0);

@@ -61,7 +61,12 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
             }
             return FileTrees.exists(group.storeDirectory(node.dataDirectory()))
                             && !founders.isFetching(group.id())
-                    ? replay(node, copy, group, founders, state -> reader.accept(state, identity.raftId()))
+                    ? replay(
+                            node,
+                            copy,
+                            group,
+                            founders,
+                            state -> reader.accept(state, identity.raftId()))
                     : null;
         } catch (AccessDeniedException | NoSuchFileException e) {
             throw new IOException(

@@ -130,7 +130,9 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
                                                                 state.end(),
                                                                 state.view(),
                                                                 state.committed())
-                                                        .setCorrupt(NewCluster.isCorrupt(state.view(), raftId))
+                                                        .setCorrupt(
+                                                                NewCluster.isCorrupt(
+                                                                        state.view(), raftId))
                                                         .build()));
                 if (member != null) {
                     survey.putCopies(

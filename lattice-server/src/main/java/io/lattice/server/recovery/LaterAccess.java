@@ -59,15 +59,7 @@ public final class LaterAccess {
     public static void revoke(DocumentDraft draft, DocumentDraft other) {
         Set<String> revoked = Revocations.outright(other.access());
         DocumentDraft later = new DocumentDraft(draft.impliedGroups());
-        draft.tenants()
-                .forEach((name, own) -> {
-                    TenantDocument.Builder kept = own.toBuilder();
-                    kept.getIdentitiesBuilder()
-                            .clearCertificates()
-                            .addAllCertificates(
-                                    without(own.getIdentities().getCertificatesList(), revoked));
-                    later.tenants().put(name, kept.build());
-                });
+        draft.tenants().forEach((name, own) -> later.tenants().put(name, without(own, revoked)));
         List<String> administrators = without(draft.access().getAdministratorsList(), revoked);
         later.setAccess(
                 draft.access().toBuilder()
@@ -87,11 +79,7 @@ public final class LaterAccess {
     /// Takes some identities off one tenant, and revokes those that nothing else lists.
     public static void revoke(DocumentDraft draft, String name, Set<String> revoked) {
         TenantDocument own = Objects.requireNonNull(draft.tenants().get(name));
-        TenantDocument.Builder kept = own.toBuilder();
-        kept.getIdentitiesBuilder()
-                .clearCertificates()
-                .addAllCertificates(without(own.getIdentities().getCertificatesList(), revoked));
-        draft.tenants().put(name, restricted(own, kept.build(), List.of()));
+        draft.tenants().put(name, restricted(own, without(own, revoked), List.of()));
         Revocations.refuse(draft, new TreeSet<>(revoked), Map.of());
     }
 
@@ -110,6 +98,14 @@ public final class LaterAccess {
                     }
                 });
         return suspended;
+    }
+
+    private static TenantDocument without(TenantDocument tenant, Set<String> revoked) {
+        TenantDocument.Builder kept = tenant.toBuilder();
+        kept.getIdentitiesBuilder()
+                .clearCertificates()
+                .addAllCertificates(without(tenant.getIdentities().getCertificatesList(), revoked));
+        return kept.build();
     }
 
     private static List<String> without(List<String> identities, Set<String> revoked) {

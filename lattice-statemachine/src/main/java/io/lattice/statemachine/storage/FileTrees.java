@@ -41,6 +41,16 @@ public final class FileTrees {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
+    /// Creates an empty file with the mode 600, so that others can never open it. It is not fsynced.
+    ///
+    /// @throws java.nio.file.FileAlreadyExistsException if the file exists
+    public static void createPrivateFile(Path file) throws IOException {
+        HeldDirectory.beforeWrite(file);
+        Files.createFile(
+                file,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    }
+
     /// Creates a folder durably. Raft groups that open concurrently may create the same folder.
     private static void create(Path folder, FileAttribute<?>... attributes) throws IOException {
         if (Files.isDirectory(folder)) {

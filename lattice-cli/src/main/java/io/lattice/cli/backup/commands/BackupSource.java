@@ -12,7 +12,6 @@ import io.lattice.server.config.ConfigException;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +22,7 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -50,17 +50,7 @@ public final class BackupSource {
                     "A node's configuration file. Its [backup] and [encryption] sections supply the defaults for these options.")
     private @Nullable Path config;
 
-    @Option(
-            names = "--s3-endpoint",
-            paramLabel = "URL",
-            description = "The URL of the S3 server, as in backup.s3_endpoint.")
-    private @Nullable String s3Endpoint;
-
-    @Option(
-            names = "--s3-region",
-            paramLabel = "REGION",
-            description = "The bucket's region, as in backup.s3_region.")
-    private @Nullable String s3Region;
+    @Mixin private S3Access access = new S3Access();
 
     @Option(
             names = "--s3-path-style",
@@ -76,18 +66,6 @@ public final class BackupSource {
             description =
                     "The CA certificates for verifying the S3 server, as in backup.s3_ca_path.")
     private @Nullable Path s3Ca;
-
-    @Option(
-            names = "--s3-credentials",
-            paramLabel = "FILE",
-            description = "An AWS credentials file, as in backup.s3_credentials_path.")
-    private @Nullable Path s3Credentials;
-
-    @Option(
-            names = "--s3-instance-credentials",
-            description =
-                    "Allow credentials from the instance metadata service, as in backup.s3_instance_credentials.")
-    private boolean s3InstanceCredentials;
 
     @Option(
             names = "--keyring",
@@ -215,20 +193,14 @@ public final class BackupSource {
     }
 
     private S3Options s3(S3Options defaults) {
-        URI endpoint =
-                s3Endpoint == null ? defaults.endpoint() : S3Options.parseEndpoint(s3Endpoint);
-        if (s3Endpoint != null && endpoint == null) {
-            throw misused(
-                    "invalid value \"%s\" for --s3-endpoint: expected %s"
-                            .formatted(s3Endpoint, S3Options.ENDPOINT_ALLOWED));
-        }
+        S3Options given = access.over(defaults, spec);
         return new S3Options(
-                endpoint,
-                s3Region != null ? s3Region : defaults.region(),
+                given.endpoint(),
+                given.region(),
                 s3PathStyle != null ? s3PathStyle : defaults.pathStyle(),
                 s3Ca != null ? s3Ca : defaults.ca(),
-                s3Credentials != null ? s3Credentials : defaults.credentials(),
-                s3InstanceCredentials || defaults.instanceCredentials(),
+                given.credentials(),
+                given.instanceCredentials(),
                 defaults.sse(),
                 defaults.sseKmsKeyId());
     }

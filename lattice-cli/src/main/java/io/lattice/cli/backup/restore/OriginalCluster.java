@@ -103,7 +103,8 @@ final class OriginalCluster {
         }
         long since = suspendedSecond;
         return reports.stream()
-                .anyMatch(it -> it.idle() && it.second() > since && it.sequence() == segment.sequence());
+                .anyMatch(it ->
+                        it.idle() && it.second() > since && it.sequence() == segment.sequence());
     }
 
     /// Returns the newest catalog or manifest, which is empty if configuration files define the tenants.

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 
 /// A tenant's data in a temporary store, from which it can be read, exported or saved. The history
@@ -74,9 +73,7 @@ public final class ScratchCopy implements Closeable {
     public void save(Path file, Map<String, String> carried, Progress progress) throws IOException {
         Path unfinished = file.resolveSibling(file.getFileName() + ".part");
         Files.deleteIfExists(unfinished);
-        Files.createFile(
-                unfinished,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        FileTrees.createPrivateFile(unfinished);
         try {
             try (OutputStream out =
                     new BufferedOutputStream(Files.newOutputStream(unfinished), 1 << 20)) {

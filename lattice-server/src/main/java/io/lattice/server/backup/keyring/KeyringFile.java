@@ -10,7 +10,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 
 /// Reads and changes the file of a keyring.
 ///
@@ -63,10 +62,7 @@ public final class KeyringFile {
         Path target = target(file);
         Path lock = target.resolveSibling(target.getFileName() + ".lock");
         try {
-            Files.createFile(
-                    lock,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rw-------")));
+            FileTrees.createPrivateFile(lock);
         } catch (FileAlreadyExistsException e) {
             throw new IOException(
                     "cannot change keyring %s: the lock file %s exists. If no other command is changing the keyring, remove the lock file."
