@@ -73,6 +73,7 @@ class ArchitectureTest {
                     "PeerTls",
                     "ProposalFailure",
                     "Proposer",
+                    "Writer",
                     "RaftView",
                     "RatisSettings",
                     "ReadIndex",
@@ -207,6 +208,7 @@ class ArchitectureTest {
                                     .and(
                                             resideOutsideOfPackages(
                                                     "io.lattice.raft.connections..",
+                                                    "io.lattice.raft.fairness..",
                                                     "io.lattice.raft.files..",
                                                     "io.lattice.raft.metrics..",
                                                     "io.lattice.raft.polls.."))

@@ -95,6 +95,7 @@ public final class GroupHandle implements GroupReplica {
         this.events = events;
         this.metrics = new RaftMetrics(view, events);
         proposer.stampBy(() -> has(FeatureLevel.BACKUPS) ? Instant.now().getEpochSecond() : 0);
+        proposer.hintIf(() -> has(FeatureLevel.FAIR_WRITES));
     }
 
     public Proposer proposer() {

@@ -1,71 +1,108 @@
 package io.lattice.gateway.admission;
 
-import java.util.ArrayDeque;
+import io.lattice.raft.fairness.FairQueue;
+import io.lattice.raft.fairness.FairQueue.Lane;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import org.jspecify.annotations.Nullable;
 
-/// Schedules the tasks of several tenants fairly on a small number of threads. Each tenant's tasks
-/// start in submission order, and tenants with queued tasks are served round-robin. A running task
-/// cannot be preempted, so the creator of the executor can limit the threads per tenant to leave
-/// some for other tenants. [#of] returns a tenant's queue, which is called its lane.
+/// Runs the tasks of several tenants and clients on a small number of threads. Tenants take turns, and
+/// so do the clients of each tenant ([FairQueue]). One client's tasks start in submission order. A
+/// running task cannot be preempted, so the threads of one tenant and of one client can be limited, to
+/// leave some for the others.
 ///
-/// The queue is bounded. Once `waitingMax` tasks are queued in total, a tenant that already has 64
+/// The queue is bounded. Once `waitingMax` tasks are queued in total, a client that already has 64
 /// queued tasks is refused with [RejectedExecutionException].
 ///
 /// Thread-safe.
 public final class FairExecutor {
-    /// Number of tasks that a tenant may always queue, regardless of other tenants.
+    /// The number of tasks that a tenant or a client may queue although others have filled the queue.
     private static final int RESERVED = 64;
 
     private final Executor threads;
     private final int threadsMax;
-    private volatile int laneThreadsMax;
+    private final int clientThreadsMax;
     private final int waitingMax;
-    private final PerKeyspace<Lane> lanes = new PerKeyspace<>(_ -> new Lane());
-    // Guarded by this.
-    private final ArrayDeque<Lane> turns = new ArrayDeque<>();
-    private int workers;
-    private int waiting;
 
-    /// Creates a scheduler on top of an executor.
+    // Guarded by this.
+    private final FairQueue<Runnable> waiting = new FairQueue<>(1, _ -> 1);
+    private int tenantThreadsMax;
+    private int workers;
+
+    /// Creates a scheduler on top of an executor. One tenant may use all threads until [#share] is called.
     ///
     /// @param threads runs the tasks; must be able to run `threadsMax` of them concurrently
     /// @param threadsMax the number of threads to use
-    /// @param laneThreadsMax the number of threads that one tenant may use at a time
+    /// @param clientThreadsMax the number of threads that one client may use at a time
     /// @param waitingMax the limit on queued tasks of all tenants together
-    public FairExecutor(Executor threads, int threadsMax, int laneThreadsMax, int waitingMax) {
+    public FairExecutor(Executor threads, int threadsMax, int clientThreadsMax, int waitingMax) {
         this.threads = threads;
         this.threadsMax = threadsMax;
-        this.laneThreadsMax = laneThreadsMax;
+        this.tenantThreadsMax = threadsMax;
+        this.clientThreadsMax = clientThreadsMax;
         this.waitingMax = waitingMax;
     }
 
-    /// Leaves one thread to the other tenants from now on, because the node has got a second tenant.
-    public void share() {
-        laneThreadsMax = Math.max(1, threadsMax - 1);
+    /// Limits the threads of each tenant from now on, to leave some to the other tenants.
+    public synchronized void share(int threadsEach) {
+        tenantThreadsMax = threadsEach;
     }
 
-    /// Returns the executor for the tenant with this keyspace (the tenant's numeric key prefix).
+    /// Returns the executor for the client whose call this thread is handling, or for the node itself.
+    ///
+    /// @param keyspace the tenant's numeric key prefix
     public Executor of(int keyspace) {
-        return lanes.of(keyspace);
+        return of(keyspace, ClientId.current());
+    }
+
+    /// Returns the executor for a client of the tenant with this keyspace.
+    public Executor of(int keyspace, ClientId client) {
+        return task -> execute(keyspace, client.number(), task);
+    }
+
+    private void execute(int keyspace, int client, Runnable task) {
+        synchronized (this) {
+            if (waiting.size() >= waitingMax
+                    && !waiting.hasReserve(
+                            keyspace,
+                            client,
+                            lane -> lane.size() < RESERVED,
+                            waiting.size() >= 2L * waitingMax)) {
+                throw new RejectedExecutionException("too many tasks are waiting");
+            }
+            var _ = waiting.add(keyspace, client, task);
+            if (workers == threadsMax || waiting.next(this::mayRun) == null) {
+                return;
+            }
+            workers++;
+        }
+        try {
+            threads.execute(this::work);
+        } catch (RejectedExecutionException e) {
+            synchronized (this) {
+                workers--;
+            }
+            throw e;
+        }
+    }
+
+    private boolean mayRun(Lane<Runnable> lane) {
+        return lane.activeCost() < (lane.isTenant() ? tenantThreadsMax : clientThreadsMax);
     }
 
     private void work() {
-        Lane lane = null;
+        Lane<Runnable> lane = null;
         while (true) {
             Runnable task;
             synchronized (this) {
                 if (lane != null) {
-                    lane.running--;
-                    lane.queue();
+                    waiting.finish(lane, 1);
                 }
-                lane = turns.pollFirst();
+                lane = waiting.next(this::mayRun);
                 if (lane == null) {
                     workers--;
                     return;
                 }
-                task = lane.take();
+                task = waiting.take(lane);
             }
             run(task);
         }
@@ -78,69 +115,6 @@ public final class FairExecutor {
         } catch (RuntimeException | Error e) {
             Thread thread = Thread.currentThread();
             thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
-        }
-    }
-
-    /// One tenant's tasks. Its fields are guarded by the executor's monitor.
-    private final class Lane implements Executor {
-        private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-        private int running;
-        private boolean queued;
-
-        @Override
-        public void execute(Runnable task) {
-            boolean worker;
-            synchronized (FairExecutor.this) {
-                if (waiting >= waitingMax && tasks.size() >= RESERVED) {
-                    throw new RejectedExecutionException("too many tasks are waiting");
-                }
-                tasks.addLast(task);
-                waiting++;
-                queue();
-                worker = queued && workers < threadsMax;
-                if (worker) {
-                    workers++;
-                }
-            }
-            if (worker) {
-                startWorker();
-            }
-        }
-
-        private void startWorker() {
-            try {
-                threads.execute(FairExecutor.this::work);
-            } catch (RejectedExecutionException e) {
-                synchronized (FairExecutor.this) {
-                    workers--;
-                }
-                throw e;
-            }
-        }
-
-        /// Adds this lane to the round-robin queue if it has a task and may use another thread.
-        private void queue() {
-            if (!queued && !tasks.isEmpty() && running < laneThreadsMax) {
-                queued = true;
-                turns.addLast(this);
-            }
-        }
-
-        private Runnable take() {
-            Runnable task = next();
-            queued = false;
-            running++;
-            waiting--;
-            queue();
-            return task;
-        }
-
-        private Runnable next() {
-            @Nullable Runnable task = tasks.pollFirst();
-            if (task == null) {
-                throw new IllegalStateException("a tenant without a task had its turn");
-            }
-            return task;
         }
     }
 }

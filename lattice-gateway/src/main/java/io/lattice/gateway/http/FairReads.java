@@ -1,35 +1,32 @@
 package io.lattice.gateway.http;
 
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.LoopTurns;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import java.util.ArrayDeque;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
-/// A netty handler that keeps one HTTP/2 connection from monopolizing its event loop. A single read
-/// can contain thousands of calls, and even refusing them takes a second. The handler passes frames
-/// on in slices, and yields the loop to other connections whenever this one has run for
-/// [#TURN_NANOS]. A read with few frames is never delayed.
+/// A netty handler that keeps one client's HTTP/2 connections from monopolizing their event loop. A
+/// single read can contain thousands of calls, and even refusing them takes a second. The handler
+/// passes frames on in slices, for as long as the client's turn lasts ([LoopTurns]).
 ///
-/// The connection does not read while frames are queued here, so at most one read is buffered. The
-/// handler is confined to the connection's event loop, and must see all bytes from the HTTP/2
-/// preface on.
+/// The connection stops reading while frames are queued here, so at most two reads are buffered. If the
+/// loop's connections together buffer too much, each read is passed on at once. The handler is confined
+/// to the connection's event loop, and must see all bytes from the HTTP/2 preface on.
 final class FairReads extends ChannelDuplexHandler {
     static final int SLICE_FRAMES = 16;
-    static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /// A frame begins with the length of its payload.
     private static final int LENGTH_BYTES = 3;
 
     private static final int PREFACE_BYTES = 24;
 
-    private final LongSupplier clock;
+    private final LoopTurns turns;
+    private final Supplier<ClientId> client;
     private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>(2);
-    private boolean inTurn;
-    private long turnStartNanos;
-    private int turnFrames;
     private boolean paused;
 
     /// Bytes up to the beginning of the next frame, once the current frame's length is known.
@@ -40,10 +37,9 @@ final class FairReads extends ChannelDuplexHandler {
     private int lengthBytes;
 
     /// Creates the handler for one connection.
-    ///
-    /// @param clock returns nanoseconds
-    FairReads(LongSupplier clock) {
-        this.clock = clock;
+    FairReads(LoopTurns turns, Supplier<ClientId> client) {
+        this.turns = turns;
+        this.client = client;
     }
 
     @Override
@@ -52,30 +48,41 @@ final class FairReads extends ChannelDuplexHandler {
             ctx.fireChannelRead(message);
             return;
         }
+        boolean mayWait = turns.mayHoldBytes();
         waiting.addLast(bytes);
-        if (!paused) {
-            deliver(ctx);
+        turns.hold(bytes.capacity());
+        if (paused && mayWait) {
+            // Most connections send nothing more before their turn, and so need no system call for
+            // this.
+            ctx.channel().config().setAutoRead(false);
+        } else {
+            deliver(ctx, mayWait);
         }
     }
 
-    private void deliver(ChannelHandlerContext ctx) {
-        if (!inTurn) {
-            inTurn = true;
-            turnFrames = 0;
-            turnStartNanos = clock.getAsLong();
-        }
+    private void deliver(ChannelHandlerContext ctx, boolean mayWait) {
+        LoopTurns.Turn turn = turns.turnOf(client.get());
+        long began = turns.now();
         while (!waiting.isEmpty()) {
+            if (mayWait && !turn.isOpen()) {
+                paused = true;
+                turn.await(() -> resume(ctx));
+                return;
+            }
             ByteBuf first = waiting.getFirst();
             int bytes = nextSliceBytes(first);
             ctx.fireChannelRead(
                     bytes == first.readableBytes()
-                            ? waiting.removeFirst()
+                            ? removeFirst()
                             : first.readRetainedSlice(bytes));
-            if (turnFrames >= SLICE_FRAMES && clock.getAsLong() - turnStartNanos >= TURN_NANOS) {
-                pause(ctx);
-                return;
-            }
+            began = turn.charge(began);
         }
+    }
+
+    private ByteBuf removeFirst() {
+        ByteBuf first = waiting.removeFirst();
+        turns.hold(-first.capacity());
+        return first;
     }
 
     /// Follows the frames in a buffer, and returns how many bytes belong to the next slice.
@@ -97,15 +104,7 @@ final class FairReads extends ChannelDuplexHandler {
                 }
             }
         }
-        turnFrames += frames;
         return at - bytes.readerIndex();
-    }
-
-    private void pause(ChannelHandlerContext ctx) {
-        paused = true;
-        ctx.channel().config().setAutoRead(false);
-        // The loop polls its sockets before it runs a scheduled task, unlike before a queued one.
-        var _ = ctx.executor().schedule(() -> resume(ctx), 0, TimeUnit.NANOSECONDS);
     }
 
     private void resume(ChannelHandlerContext ctx) {
@@ -113,18 +112,11 @@ final class FairReads extends ChannelDuplexHandler {
             return;
         }
         paused = false;
-        inTurn = false;
-        deliver(ctx);
-        channelReadComplete(ctx);
+        deliver(ctx, true);
+        ctx.fireChannelReadComplete();
         if (!paused) {
             ctx.channel().config().setAutoRead(true);
         }
-    }
-
-    @Override
-    public void channelReadComplete(ChannelHandlerContext ctx) {
-        inTurn = false;
-        ctx.fireChannelReadComplete();
     }
 
     /// Suppresses reads while paused. With auto-read off, the HTTP/2 handler requests another read
@@ -148,7 +140,8 @@ final class FairReads extends ChannelDuplexHandler {
     }
 
     private void discard() {
-        waiting.forEach(ByteBuf::release);
-        waiting.clear();
+        while (!waiting.isEmpty()) {
+            var _ = removeFirst().release();
+        }
     }
 }

@@ -10,6 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.Tenant;
@@ -259,7 +260,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> {
             parsing = true;
             unparsed = value;
             Tenant tenant = tenant();
-            parsers.of(tenant == null ? 0 : tenant.keyspace()).execute(this::parseOffLoop);
+            parsers.of(tenant == null ? 0 : tenant.keyspace(), ClientId.of(attributes))
+                    .execute(this::parseOffLoop);
         }
         return next != null;
     }

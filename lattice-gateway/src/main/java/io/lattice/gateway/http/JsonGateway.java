@@ -59,6 +59,7 @@ final class JsonGateway {
     /// @param tracers creates a tracer for every call
     JsonGateway(List<ServerServiceDefinition> served, ServerStreamTracer.Factory tracers) {
         this.tracers = tracers;
+        parsers.share(PARSERS_PER_TENANT);
         this.methods = Suppliers.memoize(() -> methods(served));
     }
 

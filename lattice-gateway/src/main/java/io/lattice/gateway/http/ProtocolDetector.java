@@ -1,6 +1,9 @@
 package io.lattice.gateway.http;
 
+import io.grpc.Attributes;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.LoopTurns;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryCalls;
 import io.lattice.gateway.unary.UnaryMethods;
@@ -21,6 +24,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -137,8 +141,19 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             UnaryCalls.install(fastPath, grpc);
         }
         ctx.pipeline().addBefore(ctx.name(), null, new PingAnswers(grpc.connection()));
-        GrpcTransport.toGrpc(
-                ctx, new FairReads(System::nanoTime), grpc, session, requests::controlOfCall);
+        FairReads reads =
+                new FairReads(LoopTurns.of(ctx.executor()), clientOf(grpc, ctx.channel()));
+        GrpcTransport.toGrpc(ctx, reads, grpc, session, requests::controlOfCall);
+    }
+
+    /// Returns the supplier of a connection's client, which is known only by its host at first.
+    private static Supplier<ClientId> clientOf(GrpcHttp2ConnectionHandler grpc, Channel channel) {
+        return () -> {
+            Attributes known = UnaryCalls.attributesOf(grpc);
+            return known == null
+                    ? ClientId.at("", ClientAddresses.of(GrpcTransport.attributes(channel, null)))
+                    : ClientId.of(known);
+        };
     }
 
     private void warnWhenFull(Channel channel) {

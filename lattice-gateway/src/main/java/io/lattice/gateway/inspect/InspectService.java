@@ -112,7 +112,7 @@ public final class InspectService {
             gate.awaitRead(
                     serializable,
                     /* repeatable= */ false,
-                    () -> reply.guard(() -> scans.of(keyspace).execute(read)),
+                    () -> reply.guard(() -> scans.of(keyspace, reply.client()).execute(read)),
                     reply::fail);
         });
     }

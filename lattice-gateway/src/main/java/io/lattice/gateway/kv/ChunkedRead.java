@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /// It then opens a view (a consistent snapshot) of the store, and sends one part whenever the
 /// transport is writable. It works in steps and holds no thread between them.
 ///
-/// Steps run one at a time on the tenant's lane, which is its queue in the thread pool for long
+/// Steps run one at a time on the client's lane, which is its queue in the thread pool for long
 /// reads. The read is woken when the transport becomes writable, the client goes away, or the
 /// memory is granted.
 abstract class ChunkedRead implements ResponseMemory.Holder {
@@ -64,7 +64,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     private long workedNanos;
     private @Nullable ObjLongConsumer<Boolean> onEnd;
 
-    /// The dependencies and limits that the reads of one tenant need.
+    /// The dependencies and limits that a read needs.
     ///
     /// @param lane runs the steps of the reads
     /// @param recordBytesMax the size of the largest possible record
@@ -77,11 +77,6 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
             ActiveReads reads,
             int recordBytesMax,
             Caller caller) {
-        /// Returns a copy of this context for the given caller.
-        ReadContext of(Caller who) {
-            return new ReadContext(group, headers, keyspace, lane, reads, recordBytesMax, who);
-        }
-
         QueryExecutor query(ReadView view) {
             return new QueryExecutor(view, headers, caller);
         }

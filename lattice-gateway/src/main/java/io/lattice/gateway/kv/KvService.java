@@ -10,8 +10,8 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.FairExecutor;
-import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.rpc.Authorities;
@@ -39,7 +39,6 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.mvcc.ReadView;
-import io.lattice.statemachine.txn.Caller;
 import io.lattice.statemachine.txn.Refusal;
 import io.lattice.statemachine.txn.RefusalException;
 import io.lattice.statemachine.txn.RequestChecks;
@@ -58,9 +57,9 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
     private final RequestLimits limits;
     private final LinearizableGate gate;
     private final Authorities authorities;
-
-    /// The read context of each keyspace.
-    private final PerKeyspace<ChunkedRead.ReadContext> places;
+    private final Headers headers;
+    private final FairExecutor scans;
+    private final ActiveReads reads;
 
     /// Creates the service for one Raft group.
     ///
@@ -79,16 +78,9 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
         this.group = group;
         this.limits = limits;
         this.authorities = authorities;
-        this.places =
-                new PerKeyspace<>(keyspace ->
-                        new ChunkedRead.ReadContext(
-                                group,
-                                headers,
-                                keyspace,
-                                scans.of(keyspace),
-                                reads,
-                                limits.requestBytes(),
-                                Caller.UNKNOWN));
+        this.headers = headers;
+        this.scans = scans;
+        this.reads = reads;
     }
 
     /// Returns the generated service binding, with custom bindings for the methods that may respond
@@ -210,12 +202,23 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             boolean repeatable,
             Runnable ready,
             Consumer<StatusRuntimeException> refused) {
+        if (!serializable) {
+            group.proposer().noteReader(ClientId.current().number());
+        }
         Runnable current = () -> authorities.of(keyspace).awaitCurrent(keyspace, ready, refused);
         gate.awaitRead(serializable, repeatable, serializable ? ready : current, refused);
     }
 
     private ChunkedRead.ReadContext place() {
-        return places.of(Tenant.current().keyspace()).of(Credentials.current());
+        int keyspace = Tenant.current().keyspace();
+        return new ChunkedRead.ReadContext(
+                group,
+                headers,
+                keyspace,
+                scans.of(keyspace),
+                reads,
+                limits.requestBytes(),
+                Credentials.current());
     }
 
     private static <A extends MessageLite> A whole(

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Pools;
@@ -71,6 +72,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final LeaseTicker ticker;
     private final Headers headers;
     private final FairExecutor scans;
+    private final FairExecutor renewing;
     private final LinearizableGate gate;
     private final GroupRenewals renewals;
 
@@ -85,8 +87,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /// Creates the service for one Raft group.
     ///
-    /// @param scans runs work that may take long: listings, and the responses to large batches of
-    ///     renewals
+    /// @param scans runs work that may take long: listings, and questions about a lease
+    /// @param renewing runs the steps of renewals, which must not wait behind such work
     /// @param gate the check that linearizable requests and grants must pass
     /// @param keysBytesMax the memory limit for the list of a lease's keys
     /// @param pools the limits on leases and on keepalives in flight
@@ -97,6 +99,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             RequestLimits limits,
             Authorities authorities,
             FairExecutor scans,
+            FairExecutor renewing,
             LinearizableGate gate,
             long keysBytesMax,
             Pools pools) {
@@ -108,7 +111,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         this.ticker = ticker;
         this.headers = headers;
         this.scans = scans;
-        this.renewals = new GroupRenewals(group, limits.timeout(), scans::of);
+        this.renewing = renewing;
+        this.renewals =
+                new GroupRenewals(
+                        group, limits.timeout(), keyspace -> renewing.of(keyspace, ClientId.NODE));
     }
 
     @Override
@@ -176,7 +182,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                             // Retry off the apply thread: proposing may submit immediately, and
                             // submitting may block.
                             reply.guard(() ->
-                                    scans.of(route.keyspace())
+                                    scans.of(route.keyspace(), reply.client())
                                             .execute(() ->
                                                     reply.guard(
                                                             () -> grantAnyId(route, ttl, reply))));
@@ -244,9 +250,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     /// Returns the authorization check for renewals. While authentication is enabled, the caller
-    /// must be allowed to write the lease's keys. The keys are read on a scan thread.
+    /// must be allowed to write the lease's keys. The keys are read on another thread.
     private KeepAliveStream.Permit permit(int keyspace) {
         Caller caller = Credentials.current();
+        Executor lane = renewing.of(keyspace);
         return (id, permitted, refused) -> {
             AuthState auth = group.auth(keyspace);
             if (!auth.enabled()) {
@@ -259,16 +266,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 permitted.run();
                 return;
             }
-            scans.of(keyspace)
-                    .execute(() -> {
-                        try {
-                            requireRenewable(keyspace, permissions, id);
-                        } catch (RuntimeException e) {
-                            refused.accept(e);
-                            return;
-                        }
-                        permitted.run();
-                    });
+            lane.execute(() -> {
+                try {
+                    requireRenewable(keyspace, permissions, id);
+                } catch (RuntimeException e) {
+                    refused.accept(e);
+                    return;
+                }
+                permitted.run();
+            });
         };
     }
 
@@ -316,7 +322,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Runnable locally =
                 () ->
                         gate.await(
-                                () -> reply.guard(() -> scans.of(keyspace).execute(read)),
+                                () ->
+                                        reply.guard(() ->
+                                                scans.of(keyspace, reply.client()).execute(read)),
                                 reply::fail);
         authorities
                 .of(keyspace)
@@ -404,7 +412,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Caller caller = Credentials.current();
         Runnable permit = () -> requireReadable(keyspace, caller, LeaseReader::ids);
         Runnable list = () -> reply.guard(() -> reply.ok(list(keyspace, caller)));
-        Runnable locally = () -> reply.guard(() -> scans.of(keyspace).execute(list));
+        Runnable locally =
+                () -> reply.guard(() -> scans.of(keyspace, reply.client()).execute(list));
         authorities
                 .of(keyspace)
                 .ask(keyspace, LeaseGrpc.getLeaseLeasesMethod(), request, permit, reply, locally);

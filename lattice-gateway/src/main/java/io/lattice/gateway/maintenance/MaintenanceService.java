@@ -164,7 +164,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         Reply<HashKVResponse> reply = new Reply<>(observer);
         int keyspace = Tenant.current().keyspace();
         Runnable hash = () -> reply.guard(() -> reply.ok(hashKv(keyspace, request.getRevision())));
-        Runnable start = () -> reply.guard(() -> scans.of(keyspace).execute(hash));
+        Runnable start = () -> reply.guard(() -> scans.of(keyspace, reply.client()).execute(hash));
         reply.guard(() -> {
             if (hasApplied(keyspace, request.getRevision())) {
                 start.run();

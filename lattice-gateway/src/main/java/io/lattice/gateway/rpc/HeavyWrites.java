@@ -2,17 +2,18 @@ package io.lattice.gateway.rpc;
 
 import io.github.bucket4j.Bucket;
 import io.grpc.Status;
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.raft.GroupHandle;
+import io.lattice.raft.fairness.FairQueue;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Outcome;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// A write waits until little of the tenant's work is in flight, so that no log entry contains much
 /// of that work. Its cost is estimated only then, against a state close to the one in which it will
 /// be applied. A write whose cost exceeds the limit for one write is refused, and so is a write
-/// that finds the queue full or waits past its timeout.
+/// that waits past its timeout. The tenant's clients take turns, and a full queue refuses only those
+/// that have a write in it.
 ///
 /// If tenants share the group and a rate of work is set, costly writes are also rate-limited. Such
 /// a write leaves the queue until the tenant's rate allows it, and is then estimated again. It is
@@ -42,10 +44,11 @@ final class HeavyWrites {
     private final GroupHandle group;
     private final WorkLimits limits;
     private final Duration timeout;
-    private final Executor lane;
+    private final FairExecutor scans;
+    private final int keyspace;
 
     // Guarded by this.
-    private final ArrayDeque<Write> waiting = new ArrayDeque<>();
+    private final FairQueue<Write> waiting = new FairQueue<>(1, _ -> 1);
     private long waitingBytes;
     private long inFlight;
     private boolean estimating;
@@ -56,12 +59,18 @@ final class HeavyWrites {
     /// Creates the queue for one tenant.
     ///
     /// @param timeout how long a write may wait, excluding its rate-limit pauses
-    /// @param lane runs tasks on the tenant's scan threads
-    HeavyWrites(GroupHandle group, WorkLimits limits, Duration timeout, Executor lane) {
+    /// @param scans runs the estimates
+    HeavyWrites(
+            GroupHandle group,
+            WorkLimits limits,
+            Duration timeout,
+            FairExecutor scans,
+            int keyspace) {
         this.group = group;
         this.limits = limits;
         this.timeout = timeout;
-        this.lane = lane;
+        this.scans = scans;
+        this.keyspace = keyspace;
     }
 
     /// Proposes a command or refuses it, as [WritePacer#propose] describes.
@@ -70,10 +79,16 @@ final class HeavyWrites {
         Write write = new Write(work, reply, completion, onRefusal);
         boolean fits;
         synchronized (this) {
-            fits = waitingBytes == 0 || waitingBytes + write.bytes <= WAITING_BYTES_MAX;
+            long bytes = waitingBytes + write.bytes;
+            fits =
+                    waitingBytes == 0
+                            || bytes <= WAITING_BYTES_MAX
+                            || (bytes <= 2 * WAITING_BYTES_MAX
+                                    && waiting.hasReserve(
+                                            keyspace, write.client(), _ -> false, false));
             if (fits) {
                 waitingBytes += write.bytes;
-                waiting.addLast(write);
+                var _ = waiting.add(keyspace, write.client(), write);
             }
         }
         if (fits) {
@@ -88,22 +103,26 @@ final class HeavyWrites {
         long inFlightMax = limits.inFlightMax();
         Write next;
         synchronized (this) {
-            if (estimating || waiting.isEmpty() || inFlight >= inFlightMax) {
+            FairQueue.Lane<Write> lane =
+                    estimating || inFlight >= inFlightMax ? null : waiting.next(_ -> true);
+            if (lane == null) {
                 return;
             }
             estimating = true;
-            next = waiting.removeFirst();
+            next = waiting.take(lane);
+            waiting.finish(lane, 1);
         }
         try {
-            lane.execute(() -> decide(next));
+            // One client's reads must not delay the estimates of all, so they run on the node's
+            // account.
+            scans.of(keyspace, ClientId.NODE).execute(() -> decide(next));
         } catch (RejectedExecutionException e) {
             List<Write> all;
             synchronized (this) {
-                waiting.addFirst(next);
-                all = List.copyOf(waiting);
-                waiting.clear();
+                all = waiting.removeWhile(_ -> true);
                 estimating = false;
             }
+            all.addFirst(next);
             all.forEach(write -> write.refuse(ErrorMapper.status(e)));
         }
     }
@@ -203,6 +222,10 @@ final class HeavyWrites {
             this.bytes = work.heapBytes();
         }
 
+        int client() {
+            return reply.client().number();
+        }
+
         long estimate() {
             try (ReadView view = group.store().view()) {
                 return work.estimate(view, limits.writeMax());
@@ -214,7 +237,7 @@ final class HeavyWrites {
             CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
                     .execute(() -> {
                         synchronized (HeavyWrites.this) {
-                            waiting.addFirst(this);
+                            waiting.addFirst(keyspace, client(), this);
                         }
                         advance();
                     });
@@ -226,7 +249,7 @@ final class HeavyWrites {
                 waitingBytes -= bytes;
                 inFlight += units;
             }
-            group.proposer().propose(work.command(), this);
+            group.proposer().propose(work.command(), reply.writer(units), this);
         }
 
         void refuse(Status status) {

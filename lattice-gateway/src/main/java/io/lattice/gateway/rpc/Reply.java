@@ -4,6 +4,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.raft.write.Writer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,6 +17,7 @@ public final class Reply<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
     private final StreamObserver<T> observer;
+    private final ClientId client = ClientId.current();
 
     public Reply(StreamObserver<T> observer) {
         this(observer, () -> LOG.trace("a client cancelled its call"));
@@ -34,6 +37,16 @@ public final class Reply<T> {
     /// Returns whether the client is still waiting for the response.
     public boolean isWanted() {
         return !(observer instanceof ServerCallStreamObserver<T> call) || !call.isCancelled();
+    }
+
+    /// Returns the client whose call was being handled when this reply was created.
+    public ClientId client() {
+        return client;
+    }
+
+    /// Returns for whom a command of this call is proposed.
+    Writer writer(long estimatedUnits) {
+        return new Writer(client.number(), estimatedUnits, this::isWanted);
     }
 
     public void ok(T response) {

@@ -34,7 +34,7 @@ final class WorkLimits {
         if (few && !work.dependsOnData()) {
             return false;
         }
-        if (limits.txnWork() > 0 || isShared()) {
+        if (work.hasRanges() || limits.txnWork() > 0 || isShared()) {
             return true;
         }
         return work.dependsOnData() ? !few : work.operations() > FEW_OPERATIONS_ALONE;

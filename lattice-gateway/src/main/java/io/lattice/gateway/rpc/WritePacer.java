@@ -71,14 +71,12 @@ public final class WritePacer {
         int keyspace = command.getKeyspace();
         WriteWork work = WriteWork.ifHeavy(command, group.auth(keyspace), workLimits, limits);
         if (work == null) {
-            group.proposer().propose(command, completion);
+            group.proposer().propose(command, reply.writer(0), completion);
             return;
         }
         lanes.computeIfAbsent(
                         new Lane(keyspace, command.hasAuth()),
-                        _ ->
-                                new HeavyWrites(
-                                        group, workLimits, limits.timeout(), scans.of(keyspace)))
+                        _ -> new HeavyWrites(group, workLimits, limits.timeout(), scans, keyspace))
                 .propose(work, reply, completion, onRefusal);
     }
 }

@@ -63,6 +63,11 @@ public final class UnaryCalls extends Http2FrameListenerDecorator {
         grpc.connection().addListener(calls.new Closings());
     }
 
+    /// Returns the attributes of a gRPC connection, or null until its client has sent its settings.
+    public static @Nullable Attributes attributesOf(Http2ConnectionHandler grpc) {
+        return GrpcInternals.attributes(grpc);
+    }
+
     @Override
     public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
             throws Http2Exception {

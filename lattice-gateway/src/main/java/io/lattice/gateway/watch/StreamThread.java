@@ -1,10 +1,11 @@
 package io.lattice.gateway.watch;
 
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.LoopTurns;
 import io.lattice.gateway.rpc.CallLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -16,28 +17,44 @@ import org.slf4j.LoggerFactory;
 final class StreamThread {
     private static final Logger LOG = LoggerFactory.getLogger(StreamThread.class);
 
-    private final ScheduledExecutorService executor;
-    private final BooleanSupplier inside;
+    private final EventExecutor executor;
+    private final LoopTurns turns;
+    private final ClientId client;
 
-    /// Wraps an executor.
-    ///
-    /// @param executor a single-threaded executor
-    /// @param inside reports whether the caller is on the executor's thread
-    StreamThread(ScheduledExecutorService executor, BooleanSupplier inside) {
+    private StreamThread(EventExecutor executor, ClientId client) {
         this.executor = executor;
-        this.inside = inside;
+        this.turns = LoopTurns.of(executor);
+        this.client = client;
     }
 
-    /// Returns the event loop on which the caller runs.
+    /// Returns the event loop on which the caller runs, for the client whose call it is handling.
     static StreamThread current() {
-        EventExecutor loop = CallLoop.current();
-        return new StreamThread(loop, loop::inEventLoop);
+        return new StreamThread(CallLoop.current(), ClientId.current());
+    }
+
+    /// Repeats a step while it returns true and the client's turn on the loop lasts. Must be called on the
+    /// stream's thread.
+    ///
+    /// @param resume runs in the client's next turn if this one has ended first
+    /// @return whether the step has returned false
+    boolean repeat(BooleanSupplier step, Runnable resume) {
+        LoopTurns.Turn turn = turns.turnOf(client);
+        long began = turns.now();
+        while (turn.isOpen()) {
+            boolean more = step.getAsBoolean();
+            began = turn.charge(began);
+            if (!more) {
+                return true;
+            }
+        }
+        turn.await(resume);
+        return false;
     }
 
     /// Runs a task immediately if the caller is on the stream's thread, and otherwise queues it.
     /// Never throws because the connection is gone.
     void run(Runnable part) {
-        if (inside.getAsBoolean()) {
+        if (executor.inEventLoop()) {
             part.run();
         } else {
             later(part);

@@ -46,9 +46,6 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     /// How many times a progress request tries to drain all pending events.
     private static final int PROGRESS_ATTEMPTS = 3;
 
-    /// The number of iterations after which [#pump()] yields to other streams on the event loop.
-    private static final int TURNS_MAX = 256;
-
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ServerCallStreamObserver<WatchFrame> call;
@@ -67,6 +64,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     private boolean readingHistory;
     private boolean retrying;
     private boolean pumping;
+    private boolean awaitsTurn;
     private boolean ended;
 
     private long idleSinceNanos = System.nanoTime();
@@ -147,30 +145,31 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         call.request(1);
     }
 
-    /// Sends pending responses and events while the transport is writable.
+    /// Sends pending responses and events while the transport is writable and the client has its turn.
     void pump() {
-        if (ended || pumping) {
+        if (ended || pumping || awaitsTurn) {
             return;
         }
         pumping = true;
         guarded(() -> {
-            int turns = 0;
-            while (!ended && call.isReady() && turn()) {
-                turns++;
-                if (turns == TURNS_MAX) {
-                    thread.later(this::pump);
-                    return;
-                }
+            if (thread.repeat(() -> !ended && call.isReady() && turn(), this::resumePump)) {
+                requests.resume();
+            } else {
+                awaitsTurn = true;
             }
-            requests.resume();
         });
         pumping = false;
         if (!ended) {
             untaken.update(
                     call.isReady(),
-                    !outbox.isEmpty() || readingHistory || parts.isReading(),
+                    !outbox.isEmpty() || readingHistory || parts.isReading() || awaitsTurn,
                     outbox.untakenBytesMax());
         }
+    }
+
+    private void resumePump() {
+        awaitsTurn = false;
+        pump();
     }
 
     /// Drops a client that is not reading while its memory is needed. The stream is reset, because

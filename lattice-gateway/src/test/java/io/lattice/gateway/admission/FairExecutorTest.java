@@ -12,6 +12,9 @@ import org.junit.jupiter.api.Test;
 
 /// Tenants take turns, and nothing that was taken is lost.
 class FairExecutorTest {
+    private static final ClientId RUNAWAY = new ClientId("", "10.0.0.2");
+    private static final ClientId POLITE = new ClientId("", "10.0.0.1");
+
     /// Workers that have not been given a thread yet.
     private final ArrayDeque<Runnable> workers = new ArrayDeque<>();
 
@@ -33,7 +36,8 @@ class FairExecutorTest {
 
     @Test
     void aTenantNeverHasAllThreads() {
-        FairExecutor executor = new FairExecutor(workers::add, 2, 1, 100);
+        FairExecutor executor = new FairExecutor(workers::add, 2, 2, 100);
+        executor.share(1);
         executor.of(1)
                 .execute(() -> {
                     ran.add("long begins");
@@ -66,6 +70,39 @@ class FairExecutorTest {
         executor.of(2).execute(() -> ran.add("quiet"));
         runWorkers();
         assertThat(ran).hasSize(101).contains("quiet").doesNotContain("too many");
+    }
+
+    @Test
+    void aClientThatFillsTheQueueIsRefusedAndTheOthersOfItsTenantGoFirst() {
+        FairExecutor executor = new FairExecutor(workers::add, 1, 1, 100);
+        Executor flood = executor.of(1, RUNAWAY);
+        for (int i = 0; i < 100; i++) {
+            flood.execute(() -> ran.add("flood"));
+        }
+
+        assertThatThrownBy(() -> flood.execute(() -> ran.add("too many")))
+                .isInstanceOf(RejectedExecutionException.class);
+        executor.of(1, POLITE).execute(() -> ran.add("polite"));
+
+        runWorkers();
+        assertThat(ran).hasSize(101);
+        assertThat(ran.indexOf("polite")).isEqualTo(1);
+    }
+
+    @Test
+    void aClientLeavesAThreadToTheOthersOfItsTenant() {
+        FairExecutor executor = new FairExecutor(workers::add, 2, 1, 100);
+        executor.of(1, RUNAWAY)
+                .execute(() -> {
+                    executor.of(1, RUNAWAY).execute(() -> ran.add("same client"));
+                    executor.of(1, POLITE).execute(() -> ran.add("other client"));
+                    runWorkers();
+                    ran.add("long ends");
+                });
+
+        runWorkers();
+
+        assertThat(ran).containsExactly("other client", "long ends", "same client");
     }
 
     @Test

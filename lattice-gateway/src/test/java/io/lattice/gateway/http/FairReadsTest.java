@@ -2,6 +2,8 @@ package io.lattice.gateway.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.LoopTurns;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -20,21 +22,34 @@ class FairReadsTest {
 
     private final ByteBuf received = Unpooled.buffer();
     private final List<Integer> slices = new ArrayList<>();
+    private final List<String> served = new ArrayList<>();
     private long nanos;
     private long nanosPerSlice;
-    private final EmbeddedChannel channel =
-            new EmbeddedChannel(
-                    new FairReads(() -> nanos),
-                    new ChannelInboundHandlerAdapter() {
-                        @Override
-                        public void channelRead(ChannelHandlerContext ctx, Object message) {
-                            ByteBuf slice = (ByteBuf) message;
-                            slices.add(slice.readableBytes());
-                            received.writeBytes(slice);
-                            slice.release();
-                            nanos += nanosPerSlice;
-                        }
-                    });
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private final LoopTurns turns = new LoopTurns(channel.eventLoop(), () -> nanos);
+
+    FairReadsTest() {
+        serve(channel, "runaway");
+    }
+
+    private EmbeddedChannel serve(EmbeddedChannel connection, String client) {
+        connection
+                .pipeline()
+                .addLast(
+                        new FairReads(turns, () -> new ClientId(client, "host")),
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                                ByteBuf slice = (ByteBuf) message;
+                                slices.add(slice.readableBytes());
+                                served.add(client);
+                                received.writeBytes(slice);
+                                slice.release();
+                                nanos += nanosPerSlice;
+                            }
+                        });
+        return connection;
+    }
 
     private static ByteBuf connection(int frames) {
         ByteBuf bytes = Unpooled.buffer().writeBytes(Http2CodecUtil.connectionPrefaceBuf());
@@ -46,9 +61,12 @@ class FairReadsTest {
 
     @Test
     void aBurstIsInterruptedAndNothingIsReadUntilItIsDelivered() {
-        nanosPerSlice = FairReads.TURN_NANOS / 2;
+        nanosPerSlice = LoopTurns.TURN_NANOS / 2;
 
-        channel.pipeline().fireChannelRead(connection(1_000));
+        ByteBuf sent = connection(1_000);
+
+        channel.pipeline().fireChannelRead(sent.readRetainedSlice(500 * FRAME_BYTES));
+        channel.pipeline().fireChannelRead(sent);
 
         assertThat(slices).hasSize(2).last().isEqualTo(FairReads.SLICE_FRAMES * FRAME_BYTES);
         assertThat(channel.config().isAutoRead()).isFalse();
@@ -56,6 +74,34 @@ class FairReadsTest {
             var _ = channel.runScheduledPendingTasks();
         }
         assertThat(received).isEqualTo(connection(1_000));
+    }
+
+    @Test
+    void manyConnectionsOfOneClientShareOneTurn() {
+        nanosPerSlice = LoopTurns.TURN_NANOS;
+
+        for (int i = 0; i < 200; i++) {
+            serve(new EmbeddedChannel(), "runaway").pipeline().fireChannelRead(connection(2));
+        }
+        serve(new EmbeddedChannel(), "polite").pipeline().fireChannelRead(connection(2));
+
+        assertThat(served).containsExactly("runaway", "polite");
+        while (channel.runScheduledPendingTasks() >= 0) {
+            assertThat(served.size()).isLessThanOrEqualTo(201);
+        }
+        assertThat(served).hasSize(201);
+    }
+
+    @Test
+    void theBytesThatWaitOnALoopAreBounded() {
+        nanosPerSlice = LoopTurns.TURN_NANOS;
+        int bytesEach = connection(200).readableBytes();
+
+        for (int i = 0; i < 200; i++) {
+            serve(new EmbeddedChannel(), "runaway").pipeline().fireChannelRead(connection(200));
+        }
+
+        assertThat(200 * bytesEach - received.readableBytes()).isBetween(1 << 20, 3 << 20);
     }
 
     @ParameterizedTest
@@ -77,7 +123,7 @@ class FairReadsTest {
 
     @Test
     void aBurstOfSmallBuffersIsInterruptedToo() {
-        nanosPerSlice = FairReads.TURN_NANOS;
+        nanosPerSlice = LoopTurns.TURN_NANOS;
         ByteBuf sent = connection(100);
 
         while (sent.isReadable()) {
@@ -86,12 +132,12 @@ class FairReadsTest {
                             sent.readRetainedSlice(Math.min(FRAME_BYTES, sent.readableBytes())));
         }
 
-        assertThat(slices).hasSize(FairReads.SLICE_FRAMES);
+        assertThat(slices).hasSize(1);
     }
 
     @Test
     void framesThatWaitAreReleasedWhenTheConnectionEnds() {
-        nanosPerSlice = FairReads.TURN_NANOS;
+        nanosPerSlice = LoopTurns.TURN_NANOS;
         ByteBuf sent = connection(1_000);
         channel.pipeline().fireChannelRead(sent);
 

@@ -94,6 +94,11 @@ final class BatchTiming {
     /// Returns how many more nanoseconds a batch of this many commands should wait; 0 if it may be sent.
     long nanosToWait(int commands, long nowNanos) {
         long forCompany = load < BUSY_COMMANDS ? 0 : batches.nanosToWait(commands, nowNanos);
-        return Math.max(forCompany, retryNanos - nowNanos);
+        return Math.max(forCompany, nanosUntilRetry(nowNanos));
+    }
+
+    /// Returns how many more nanoseconds sending is suspended after a failure.
+    long nanosUntilRetry(long nowNanos) {
+        return Math.max(0, retryNanos - nowNanos);
     }
 }

@@ -2,43 +2,40 @@ package io.lattice.raft.write;
 
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.Proposal;
+import io.lattice.raft.fairness.FairQueue;
+import io.lattice.raft.fairness.FairQueue.Lane;
 import io.lattice.statemachine.storage.KeyCodec;
+import io.lattice.statemachine.txn.TxnWork;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
-/// Queues the commands of this node's clients until they are proposed to Raft, and schedules them
-/// fairly between tenants. A tenant is the owner of one keyspace (an isolated set of keys). The
-/// [Proposer] takes the commands out in batches.
+/// Queues the commands of this node's clients until they are proposed to Raft. The [Proposer] takes
+/// them out in batches.
 ///
-/// The commands of one tenant leave in arrival order. Tenants are served by deficit round robin
-/// over the bytes of their commands. A tenant's command therefore does not wait behind the whole
-/// backlog of another tenant. The cluster's internal commands go first, as do commands that were
-/// requeued after a failed proposal.
+/// Tenants and their clients take turns ([FairQueue]), so a command does not wait behind the backlog
+/// of another client. The cluster's internal commands and lease renewals go first, as do commands
+/// that were requeued after a failed proposal. A command that nobody waits for any more is left out.
 ///
-/// A batch takes longer the larger it is. While several tenants are active, each may therefore add
-/// only a small amount to a batch, so that it does not delay the commands of the others.
+/// A batch takes longer the larger it is. A tenant may therefore add only a small amount to a batch
+/// while other tenants are active, and so may a client while [Backlogs] keeps entries short.
 ///
 /// The queue is bounded in commands and in bytes. When it is full, it still accepts commands from
-/// tenants that have less than a small reserved amount queued, and refuses all others.
+/// those that have less than a small reserved amount queued, and refuses all others. It never refuses
+/// a lease tick or a batch of renewals, whose senders keep only one in flight.
 ///
 /// Not thread-safe: guarded by the proposer's lock.
 final class CommandQueue {
-    /// The number of bytes that a tenant is credited in each round of the round robin.
-    private static final int QUANTUM_BYTES = 4 << 10;
+    /// The cost of a command's call, apart from its operations and its bytes.
+    private static final int CALL_UNITS = 40;
 
-    /// The fixed cost that is charged for each command in addition to its size.
-    private static final int COMMAND_BYTES = 128;
+    private static final int BYTES_PER_UNIT = 44;
 
-    /// The limit on one tenant's commands in a batch while other tenants are active.
-    private static final int SHARED_COMMANDS_MAX = 128;
+    /// The cost that is credited in each round of the round robin: about ten small puts.
+    private static final int QUANTUM_UNITS = 512;
 
-    private static final int SHARED_BYTES_MAX = 256 << 10;
-
-    /// A tenant may use one part in this many of the queue's capacity, however full the queue is.
+    /// A tenant or a client may use one part in this many of the queue's capacity when it is full.
     private static final int RESERVED_PART = 16;
 
     private static final int RESERVED_COMMANDS_MAX = 64;
@@ -48,52 +45,69 @@ final class CommandQueue {
     private static final int IDLE_BATCHES_MAX = 1_000;
 
     private final WriteSettings settings;
-
-    /// The commands that go first: the cluster's internal commands, and commands that were
-    /// requeued.
+    private final Backlogs backlogs;
     private final ArrayDeque<Pending> first = new ArrayDeque<>();
+    private final FairQueue<Pending> lanes = new FairQueue<>(QUANTUM_UNITS, Pending::cost);
 
-    /// The active tenants, by keyspace.
-    private final Map<Integer, Lane> lanes = new HashMap<>();
+    /// The commands that a batch has left out, until [#removeAbandoned] returns them.
+    private final List<Pending> abandoned = new ArrayList<>();
 
-    /// The tenants with queued commands, in round-robin order, starting with the current one.
-    private final ArrayDeque<Lane> turns = new ArrayDeque<>();
-
-    private int size;
     private long bytes;
     private long batches;
+
+    // The tenant of the latest command, and the batches until which it and any other tenant are
+    // active.
+    private int latestTenant;
+    private long latestActiveUntil;
+    private long otherActiveUntil;
 
     /// Whether [#first] may contain requeued commands.
     private boolean hasPutBack;
 
     /// A queued command, with its deadline and its caller's callback.
     ///
+    /// @param cost the work that the command causes on its way, in the units of [TxnWork]
     /// @param deadlineNanos the deadline, as a System.nanoTime value
-    record Pending(Command command, long deadlineNanos, Proposer.Completion completion) {
+    record Pending(
+            Command command,
+            Writer writer,
+            long cost,
+            long deadlineNanos,
+            Proposer.Completion completion) {
+        Pending(
+                Command command,
+                Writer writer,
+                long deadlineNanos,
+                Proposer.Completion completion) {
+            this(command, writer, costOf(command, writer), deadlineNanos, completion);
+        }
+
+        private static long costOf(Command command, Writer writer) {
+            long fixed = command.hasTxn() ? new TxnWork(command.getTxn()).fixedUnits() : 0;
+            return CALL_UNITS
+                    + command.getSerializedSize() / BYTES_PER_UNIT
+                    + Math.max(fixed, writer.estimatedUnits());
+        }
+
         private int bytes() {
             return command.getSerializedSize();
         }
     }
 
-    /// The queued commands and the round-robin scheduling state of one tenant.
-    private static final class Lane {
-        private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
-
-        private long bytes;
-        private long usedBatch;
-
-        private long deficitBytes;
-        private boolean inTurn;
-        private int batchCommands;
-        private long batchBytes;
-
-        private Pending head() {
-            return waiting.getFirst();
-        }
+    /// Says whose commands a batch may take.
+    enum Clients {
+        ALL,
+        /// Those that are not heavy, see [Backlogs].
+        LIGHT
     }
 
-    CommandQueue(WriteSettings settings) {
+    CommandQueue(WriteSettings settings, Backlogs backlogs) {
         this.settings = settings;
+        this.backlogs = backlogs;
+    }
+
+    Backlogs backlogs() {
+        return backlogs;
     }
 
     /// Returns the limit on the encoded size of a batch. A single larger command still gets a batch
@@ -103,148 +117,143 @@ final class CommandQueue {
     }
 
     boolean isEmpty() {
-        return size == 0;
+        return size() == 0;
     }
 
     int size() {
-        return size;
+        return first.size() + lanes.size();
     }
 
-    /// Returns whether there is a next command and it fits into the given number of bytes.
-    boolean firstFits(long bytesMax) {
-        Pending next =
-                !first.isEmpty()
-                        ? first.getFirst()
-                        : turns.isEmpty() ? null : turns.getFirst().head();
-        return next != null && next.bytes() <= bytesMax;
+    /// Returns whether these clients have a next command, and it fits into the given number of bytes.
+    boolean firstFits(Clients clients, long bytesMax, long nowNanos) {
+        if (!first.isEmpty()) {
+            return first.getFirst().bytes() <= bytesMax;
+        }
+        Lane<Pending> lane = lanes.next(mayGo(clients, nowNanos));
+        return lane != null && lane.head().bytes() <= bytesMax;
     }
 
     /// Appends a command, or returns false if the queue is full.
-    boolean add(Pending pending) {
-        int keyspace = pending.command.getKeyspace();
-        Lane lane = keyspace == KeyCodec.STORE_KEYSPACE ? null : lane(keyspace);
-        if (isFull(pending, lane)) {
+    boolean add(Pending pending, long nowNanos) {
+        Command command = pending.command;
+        boolean keepsLeases = command.hasLeaseTick() || command.hasLeaseRenew();
+        if (!keepsLeases && isFull(pending)) {
             return false;
         }
-        if (lane == null) {
+        bytes += pending.bytes();
+        if (keepsLeases || command.getKeyspace() == KeyCodec.STORE_KEYSPACE) {
             first.addLast(pending);
-        } else {
-            if (lane.waiting.isEmpty()) {
-                turns.addLast(lane);
-            }
-            lane.waiting.addLast(pending);
-            lane.bytes += pending.bytes();
+            return true;
         }
-        count(pending, 1);
+        noteTenant(command.getKeyspace());
+        Lane<Pending> lane = lanes.add(command.getKeyspace(), pending.writer.client(), pending);
+        if (hasBacklog(lane)) {
+            backlogs.noteBacklog(lane.id(), nowNanos);
+        } else {
+            backlogs.noteRequest(lane.id(), nowNanos);
+        }
         return true;
     }
 
-    private Lane lane(int keyspace) {
-        Lane lane = lanes.computeIfAbsent(keyspace, _ -> new Lane());
-        lane.usedBatch = batches;
-        return lane;
+    private boolean hasBacklog(Lane<Pending> lane) {
+        return lane.size() > 1 && lane.waitingCost() > backlogs.share();
     }
 
-    private boolean isFull(Pending pending, @Nullable Lane lane) {
-        boolean full =
-                size >= settings.queueCommandsMax()
-                        || bytes + pending.bytes() > settings.queueBytesMax();
-        if (!full || lane == null) {
-            return full;
+    private void noteTenant(int keyspace) {
+        if (keyspace != latestTenant) {
+            latestTenant = keyspace;
+            otherActiveUntil = latestActiveUntil;
         }
-        int reserved = Math.min(RESERVED_COMMANDS_MAX, settings.queueCommandsMax() / RESERVED_PART);
-        return lane.waiting.size() >= reserved
-                || lane.bytes + pending.bytes() > settings.queueBytesMax() / RESERVED_PART;
+        latestActiveUntil = batches + IDLE_BATCHES_MAX;
     }
 
-    private void count(Pending pending, int sign) {
-        size += sign;
-        bytes += (long) sign * pending.bytes();
+    private boolean isFull(Pending pending) {
+        if (!exceeds(1, pending)) {
+            return false;
+        }
+        int keyspace = pending.command.getKeyspace();
+        int commandsMax =
+                Math.min(RESERVED_COMMANDS_MAX, settings.queueCommandsMax() / RESERVED_PART);
+        long costMax = settings.queueBytesMax() / RESERVED_PART / BYTES_PER_UNIT;
+        if (commandsMax == 0 || pending.bytes() > settings.queueBytesMax() / RESERVED_PART) {
+            return true;
+        }
+        return keyspace == KeyCodec.STORE_KEYSPACE
+                ? exceeds(2, pending)
+                : !lanes.hasReserve(
+                        keyspace,
+                        pending.writer.client(),
+                        lane ->
+                                lane.size() < commandsMax
+                                        && lane.waitingCost() + pending.cost <= costMax,
+                        exceeds(2, pending));
     }
 
-    /// Moves as many commands into a proposal as the limits allow, but at least one.
-    List<Pending> takeInto(Proposal.Builder proposal, long bytesMax) {
-        batches++;
+    /// Returns whether a further command would exceed a multiple of the capacity.
+    private boolean exceeds(long times, Pending pending) {
+        return size() >= times * settings.queueCommandsMax()
+                || bytes + pending.bytes() > times * settings.queueBytesMax();
+    }
+
+    private Predicate<Lane<Pending>> mayGo(Clients clients, long nowNanos) {
+        long tenantMax = batches < otherActiveUntil ? Backlogs.SHARE_MIN : Long.MAX_VALUE;
+        long clientMax = backlogs.keepsEntriesShort(nowNanos) ? backlogs.share() : Long.MAX_VALUE;
+        return lane ->
+                lane.isTenant()
+                        ? lane.activeCost() < tenantMax
+                        : lane.activeCost() < clientMax
+                                && (clients == Clients.ALL
+                                        || !backlogs.isHeavy(lane.id(), nowNanos));
+    }
+
+    /// Moves as many commands of these clients into a proposal as the limits allow, but at least one.
+    /// They must have one. The proposal also gets the hints of [Backlogs].
+    List<Pending> takeInto(
+            Proposal.Builder proposal, Clients clients, long bytesMax, long nowNanos) {
         Taking taking = new Taking(proposal, bytesMax);
         while (!first.isEmpty() && taking.fits(first.getFirst())) {
-            taking.take(first.removeFirst());
+            taking.add(first.removeFirst());
         }
         if (first.isEmpty()) {
             hasPutBack = false;
-            takeInTurns(taking);
+            takeInTurns(taking, mayGo(clients, nowNanos));
         }
-        forgetIdle();
+        batches++;
+        if (backlogs.protects(nowNanos)) {
+            proposal.setProtects(true);
+            backlogs.hinted(nowNanos);
+        }
         return taking.taken;
     }
 
-    private void takeInTurns(Taking taking) {
-        boolean shared = lanes.size() > 1;
-        List<Lane> satisfied = new ArrayList<>();
-        turns.forEach(lane -> {
-            lane.batchCommands = 0;
-            lane.batchBytes = 0;
-        });
-        while (!turns.isEmpty()) {
-            Lane lane = turns.getFirst();
-            if (!lane.inTurn) {
-                lane.inTurn = true;
-                lane.deficitBytes += QUANTUM_BYTES;
+    private void takeInTurns(Taking taking, Predicate<Lane<Pending>> mayGo) {
+        List<Lane<Pending>> served = new ArrayList<>();
+        for (Lane<Pending> lane = lanes.next(mayGo); lane != null; lane = lanes.next(mayGo)) {
+            // A batch must not stay empty, so it takes the last command of a lane in any case.
+            if (!lane.head().writer.waits().getAsBoolean()
+                    && (!taking.taken.isEmpty() || lane.size() > 1)) {
+                abandoned.add(lanes.remove(lane));
+                continue;
             }
-            while (!lane.waiting.isEmpty() && cost(lane) <= lane.deficitBytes) {
-                if (!taking.fits(lane.head())) {
-                    // This tenant's round continues in the next batch.
-                    turns.addAll(satisfied);
-                    return;
+            if (!taking.fits(lane.head())) {
+                break;
+            }
+            if (lane.activeCost() == 0) {
+                served.add(lane);
+                if (hasBacklog(lane)) {
+                    taking.proposal.addHeavyClients(lane.id());
                 }
-                if (shared && hasItsShare(lane)) {
-                    break;
-                }
-                lane.deficitBytes -= cost(lane);
-                Pending next = lane.waiting.removeFirst();
-                lane.bytes -= next.bytes();
-                lane.batchCommands++;
-                lane.batchBytes += next.bytes();
-
-                taking.take(next);
             }
-            turns.removeFirst();
-            lane.inTurn = false;
-            if (lane.waiting.isEmpty()) {
-                lane.deficitBytes = 0;
-            } else if (shared && hasItsShare(lane)) {
-                lane.deficitBytes = 0;
-                satisfied.add(lane);
-            } else {
-                turns.addLast(lane);
-            }
+            taking.add(lanes.take(lane));
         }
-        turns.addAll(satisfied);
-    }
-
-    private static long cost(Lane lane) {
-        return COMMAND_BYTES + (long) lane.head().bytes();
-    }
-
-    private static boolean hasItsShare(Lane lane) {
-        return lane.batchCommands >= SHARED_COMMANDS_MAX
-                || (lane.batchCommands > 0
-                        && lane.batchBytes + lane.head().bytes() > SHARED_BYTES_MAX);
-    }
-
-    private void forgetIdle() {
-        if (lanes.size() > 1) {
-            lanes.values()
-                    .removeIf(lane ->
-                            lane.waiting.isEmpty() && batches - lane.usedBatch > IDLE_BATCHES_MAX);
-        }
+        served.forEach(lane -> lanes.finish(lane, lane.activeCost()));
     }
 
     /// Collects the commands of one batch, up to its limits on count and size.
     private final class Taking {
         private final Proposal.Builder proposal;
         private final long bytesMax;
-        private final List<Pending> taken =
-                new ArrayList<>(Math.min(size, settings.batchCommandsMax()));
+        private final List<Pending> taken = new ArrayList<>();
         private long takenBytes;
 
         Taking(Proposal.Builder proposal, long bytesMax) {
@@ -258,8 +267,8 @@ final class CommandQueue {
                             && takenBytes + next.bytes() <= bytesMax);
         }
 
-        private void take(Pending next) {
-            count(next, -1);
+        private void add(Pending next) {
+            bytes -= next.bytes();
             takenBytes += next.bytes();
             proposal.addCommands(next.command);
             taken.add(next);
@@ -276,67 +285,36 @@ final class CommandQueue {
             first.addAll(all);
         }
         hasPutBack = true;
-        taken.forEach(pending -> count(pending, 1));
+        taken.forEach(pending -> bytes += pending.bytes());
     }
 
-    /// Removes and returns the commands whose deadline has passed. Checking the heads of the queues
-    /// is enough: a requeued command may precede younger commands, but never follows them.
-    List<Pending> removeLate(long nowNanos) {
-        List<Pending> late = List.of();
-        for (Pending next = pollLate(nowNanos); next != null; next = pollLate(nowNanos)) {
-            if (late.isEmpty()) {
-                late = new ArrayList<>();
-            }
-            late.add(next);
+    /// Removes and returns commands whose deadline has passed, or that nobody waits for. Only the heads
+    /// of the lanes are checked. That finds every late command, because a requeued command may precede
+    /// younger commands, but never follows them. Other abandoned commands count until they are reached.
+    List<Pending> removeAbandoned(long nowNanos) {
+        Predicate<Pending> isAbandoned =
+                pending ->
+                        nowNanos - pending.deadlineNanos >= 0
+                                || !pending.writer.waits().getAsBoolean();
+        List<Pending> removed = new ArrayList<>(abandoned);
+        abandoned.clear();
+        while (!first.isEmpty() && isAbandoned.test(first.getFirst())) {
+            removed.add(first.removeFirst());
         }
-        return late;
-    }
-
-    private @Nullable Pending pollLate(long nowNanos) {
-        if (!first.isEmpty() && isLate(first.getFirst(), nowNanos)) {
-            Pending late = first.removeFirst();
-            count(late, -1);
-            hasPutBack &= !first.isEmpty();
-            return late;
-        }
-        Lane lane = laneWithLate(nowNanos);
-        if (lane == null) {
-            return null;
-        }
-        Pending late = lane.waiting.removeFirst();
-        lane.bytes -= late.bytes();
-        count(late, -1);
-        if (lane.waiting.isEmpty()) {
-            turns.remove(lane);
-            lane.inTurn = false;
-            lane.deficitBytes = 0;
-        }
-        return late;
-    }
-
-    private @Nullable Lane laneWithLate(long nowNanos) {
-        for (Lane lane : turns) {
-            if (isLate(lane.head(), nowNanos)) {
-                return lane;
-            }
-        }
-        return null;
-    }
-
-    private static boolean isLate(Pending pending, long nowNanos) {
-        return nowNanos - pending.deadlineNanos >= 0;
+        hasPutBack &= !first.isEmpty();
+        removed.addAll(lanes.removeWhile(isAbandoned));
+        removed.forEach(pending -> bytes -= pending.bytes());
+        return removed;
     }
 
     /// Empties the queue.
     List<Pending> removeAll() {
         List<Pending> all = new ArrayList<>(first);
-        turns.forEach(lane -> all.addAll(lane.waiting));
+        all.addAll(lanes.removeWhile(_ -> true));
+        all.addAll(abandoned);
         first.clear();
-        lanes.clear();
-        turns.clear();
-
+        abandoned.clear();
         hasPutBack = false;
-        size = 0;
         bytes = 0;
         return all;
     }

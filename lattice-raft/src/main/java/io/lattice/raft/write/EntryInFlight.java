@@ -3,6 +3,7 @@ package io.lattice.raft.write;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.raft.write.CommandQueue.Clients;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.raft.BatchMessage;
 import java.util.ArrayList;
@@ -22,6 +23,9 @@ record EntryInFlight(
         @Nullable PendingProposal own,
         List<Forwarded> forwarded,
         long beganNanos) {
+    /// A full entry still takes this much from the leader's light clients ([Backlogs]), and this much from
+    /// those of the followers, so that they do not wait behind large values.
+    private static final int LIGHT_BYTES_MAX = 64 << 10;
 
     /// Builds the next entry from the queued work, with at least one proposal, and registers this
     /// node's own proposal.
@@ -37,18 +41,26 @@ record EntryInFlight(
             EntryPrelude prelude,
             boolean ownFirst) {
         CommandQueue waiting = proposals.waiting();
+        long now = System.nanoTime();
         long room = waiting.batchBytesMax();
         CommandBatch.Builder batch = CommandBatch.newBuilder().setSecond(second);
         PendingProposal own = null;
         if (ownFirst && !waiting.isEmpty()) {
-            own = proposals.take(room);
+            own = proposals.take(Clients.ALL, room);
             room -= own.proposal.getSerializedSize();
         }
         List<Forwarded> taken = forwarded.takeInto(batch, room, own == null);
         room -= taken.stream().mapToLong(Forwarded::bytes).sum();
-        if (own == null && !waiting.isEmpty() && (taken.isEmpty() || waiting.firstFits(room))) {
-            own = proposals.take(room);
+        if (own == null
+                && !waiting.isEmpty()
+                && (taken.isEmpty() || waiting.firstFits(Clients.ALL, room, now))) {
+            own = proposals.take(Clients.ALL, room);
+        } else if (own == null
+                && waiting.backlogs().protects(now)
+                && waiting.firstFits(Clients.LIGHT, LIGHT_BYTES_MAX, now)) {
+            own = proposals.take(Clients.LIGHT, LIGHT_BYTES_MAX);
         }
+        taken.addAll(forwarded.takeLightInto(batch, LIGHT_BYTES_MAX));
         if (own != null) {
             // This node's proposal goes first. It contains the lease ticks, and everything that
             // precedes a tick is written immediately, however much it changes.
@@ -59,8 +71,7 @@ record EntryInFlight(
         if (first != null) {
             batch.addProposals(0, Proposal.newBuilder().addCommands(first));
         }
-        return new EntryInFlight(
-                new BatchMessage(batch.build(), term), own, taken, System.nanoTime());
+        return new EntryInFlight(new BatchMessage(batch.build(), term), own, taken, now);
     }
 
     int bytes() {

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /// decides how many entries are in flight. It reports to each follower whether its
 /// proposal was committed.
 ///
-/// Forwarded proposals are appended in the order in which they were sent, or not at all
+/// Forwarded proposals are accepted in the order in which they were sent, or not at all
 /// ([ForwardOrder]).
 ///
 /// Guarded by the proposer's lock, which callers must hold. Only [#committed] and the callback from
@@ -231,7 +231,9 @@ final class EntryProposer {
         }
         remove(entry);
         refusals.taken();
-        timing.entryEnded(entry.beganNanos(), System.nanoTime());
+        long now = System.nanoTime();
+        timing.entryEnded(entry.beganNanos(), now);
+        proposals.waiting().backlogs().batchEnded(entry.beganNanos(), now);
         return entry.takeForwarded();
     }
 

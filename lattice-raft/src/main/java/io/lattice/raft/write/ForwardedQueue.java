@@ -6,25 +6,26 @@ import io.lattice.proto.peer.ForwardReply;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
 
 /// Queues the proposals (batches of client commands) that followers have forwarded to the leader,
 /// in arrival order, until they are included in a log entry. Proposals accumulate here while
-/// an entry is in flight, and the next entry can combine several of them. Not
-/// thread-safe: guarded by the proposer's lock.
+/// an entry is in flight, and the next entry can combine several of them. Only the proposals of
+/// light clients ([Backlogs]) may overtake others. Not thread-safe: guarded by the proposer's lock.
 public final class ForwardedQueue {
     /// The queue's capacity. Each node has only a few proposals in flight, so it is never reached
     /// in practice.
     private static final int MAX = 1_024;
 
-    private final ArrayDeque<Forwarded> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Numbered> waiting = new ArrayDeque<>();
     private int commands;
 
-    /// The total number of proposals that were added; `left` counts those that were removed.
+    /// The total number of proposals that were added.
     private long came;
 
-    private long left;
+    private record Numbered(long number, Forwarded forwarded) {}
 
     /// A proposal that a follower has forwarded to the leader, with the callback for the leader's
     /// response.
@@ -78,13 +79,11 @@ public final class ForwardedQueue {
 
     /// Returns whether all proposals that were added before a mark have left the queue.
     boolean hasPassed(long mark) {
-        return left >= mark;
+        return waiting.isEmpty() || waiting.getFirst().number >= mark;
     }
 
     void add(Forwarded forwarded) {
-        came++;
-        waiting.addLast(forwarded);
-
+        waiting.addLast(new Numbered(came++, forwarded));
         commands += forwarded.proposal.getCommandsCount();
     }
 
@@ -96,7 +95,7 @@ public final class ForwardedQueue {
         long bytes = 0;
         while (!waiting.isEmpty()
                 && ((anyway && taken.isEmpty())
-                        || bytes + waiting.getFirst().bytes() <= bytesMax)) {
+                        || bytes + waiting.getFirst().forwarded.bytes() <= bytesMax)) {
             Forwarded next = removeFirst();
             bytes += next.bytes();
             batch.addProposals(next.proposal);
@@ -105,18 +104,37 @@ public final class ForwardedQueue {
         return taken;
     }
 
+    /// Moves the proposals of light clients into a batch, up to the first that exceeds the size limit.
+    List<Forwarded> takeLightInto(CommandBatch.Builder batch, long bytesMax) {
+        List<Forwarded> taken = new ArrayList<>();
+        long bytes = 0;
+        for (Iterator<Numbered> all = waiting.iterator(); all.hasNext(); ) {
+            Forwarded next = all.next().forwarded;
+            if (next.proposal.getProtects() && next.proposal.getHeavyClientsCount() == 0) {
+                bytes += next.bytes();
+                if (bytes > bytesMax) {
+                    break;
+                }
+                all.remove();
+                commands -= next.proposal.getCommandsCount();
+                batch.addProposals(next.proposal);
+                taken.add(next);
+            }
+        }
+        return taken;
+    }
+
     /// Removes and returns the proposals that were sent in earlier terms.
     List<Forwarded> removeBefore(long term) {
         List<Forwarded> removed = new ArrayList<>();
-        while (!waiting.isEmpty() && waiting.getFirst().term < term) {
+        while (!waiting.isEmpty() && waiting.getFirst().forwarded.term < term) {
             removed.add(removeFirst());
         }
         return removed;
     }
 
     private Forwarded removeFirst() {
-        Forwarded first = waiting.removeFirst();
-        left++;
+        Forwarded first = waiting.removeFirst().forwarded;
         commands -= first.proposal.getCommandsCount();
 
         return first;

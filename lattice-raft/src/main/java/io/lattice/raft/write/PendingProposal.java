@@ -3,6 +3,7 @@ package io.lattice.raft.write;
 import io.lattice.proto.command.Proposal;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.raft.write.CommandQueue.Clients;
 import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.List;
 final class PendingProposal {
     final Proposal proposal;
     final List<Pending> pendings;
+    final Clients clients;
 
     final long beganNanos = System.nanoTime();
 
@@ -28,7 +30,8 @@ final class PendingProposal {
     /// The leader to which it was forwarded; empty if it was not forwarded.
     String forwardedTo = "";
 
-    PendingProposal(Proposal proposal, List<Pending> pendings) {
+    PendingProposal(Proposal proposal, List<Pending> pendings, Clients clients) {
+        this.clients = clients;
         this.proposal = proposal;
         this.pendings = pendings;
     }

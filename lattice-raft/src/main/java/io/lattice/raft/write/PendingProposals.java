@@ -2,6 +2,7 @@ package io.lattice.raft.write;
 
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.Proposal;
+import io.lattice.raft.write.CommandQueue.Clients;
 import io.lattice.raft.write.CommandQueue.Pending;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ final class PendingProposals {
     private final long origin;
     private long lastSequence;
     private BooleanSupplier syncLater = () -> false;
+    private BooleanSupplier hints = () -> false;
 
     /// Creates an empty registry.
     ///
@@ -37,6 +39,15 @@ final class PendingProposals {
         syncLater = allowed;
     }
 
+    /// Sets the supplier that decides whether proposals may carry the hints of [Backlogs].
+    void hint(BooleanSupplier allowed) {
+        hints = allowed;
+    }
+
+    boolean mayHint() {
+        return hints.getAsBoolean();
+    }
+
     long origin() {
         return origin;
     }
@@ -46,20 +57,17 @@ final class PendingProposals {
         return waiting;
     }
 
-    /// Builds and registers a proposal, up to the size of a full batch.
-    PendingProposal take() {
-        return take(waiting.batchBytesMax());
-    }
-
     /// Builds and registers a proposal of up to `bytesMax` bytes, but with at least one command.
-    PendingProposal take(long bytesMax) {
+    PendingProposal take(Clients clients, long bytesMax) {
         Proposal.Builder proposal =
                 Proposal.newBuilder().setOrigin(origin).setSequence(++lastSequence);
-
-        List<Pending> taken = waiting.takeInto(proposal, bytesMax);
+        List<Pending> taken = waiting.takeInto(proposal, clients, bytesMax, System.nanoTime());
+        if (!hints.getAsBoolean()) {
+            proposal.clearHeavyClients().clearProtects();
+        }
         proposal.setSyncLater(
                 syncLater.getAsBoolean() && taken.stream().noneMatch(PendingProposals::needsSync));
-        PendingProposal own = new PendingProposal(proposal.build(), taken);
+        PendingProposal own = new PendingProposal(proposal.build(), taken, clients);
         bySequence.put(own.sequence(), own);
         return own;
     }

@@ -3,6 +3,7 @@ package io.lattice.raft.write;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.write.CommandQueue.Clients;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,12 +13,17 @@ import org.jspecify.annotations.Nullable;
 /// Implements the follower's half of a [Proposer]. It forwards the commands of this node's clients
 /// to the leader, in proposals (batches of commands). [BatchTiming] decides how many are in flight.
 ///
+/// While entries are kept short ([Backlogs]), heavy clients get one proposal in flight. The commands of
+/// light clients do not wait for it, and go in proposals of their own.
+///
 /// If the leader refuses one proposal and accepts the next, the refused commands take effect later
 /// than the accepted ones. None of them had a response yet, so their order is open, as in etcd.
 ///
 /// Guarded by the proposer's lock, which callers must hold. Only the handlers of the leader's
 /// responses acquire the lock themselves. Returned tasks must be run without the lock.
 final class ProposalForwarder {
+    private static final int LIGHT_PROPOSALS_MAX = 4;
+
     private final ReentrantLock lock;
     private final Submitter submitter;
     private final LeadershipView raft;
@@ -59,8 +65,8 @@ final class ProposalForwarder {
         if (inFlight.isEmpty()) {
             return 0;
         }
-        long spacing = timing.proposalSpacing(nowNanos - inFlight.getFirst().beganNanos);
-        if (spacing == Overlap.NEVER || !Overlap.hasRoom(inFlight.size(), bytesInFlight())) {
+        long spacing = spacing(nowNanos);
+        if (spacing == Overlap.NEVER) {
             return Overlap.NEVER;
         }
         PendingProposal newest = inFlight.getLast();
@@ -68,6 +74,31 @@ final class ProposalForwarder {
         return newest.sent
                 ? Overlap.nanosToWait(spacing, newest.beganNanos, nowNanos)
                 : Math.max(spacing, Overlap.SENDING_NANOS);
+    }
+
+    private long spacing(long nowNanos) {
+        if (proposals.waiting().backlogs().keepsEntriesShort(nowNanos)) {
+            return isLightDue(nowNanos) || inFlight(Clients.ALL) == 0 ? 0 : Overlap.NEVER;
+        }
+        long spacing = timing.proposalSpacing(nowNanos - inFlight.getFirst().beganNanos);
+        return spacing != Overlap.NEVER && Overlap.hasRoom(inFlight.size(), bytesInFlight())
+                ? spacing
+                : Overlap.NEVER;
+    }
+
+    private boolean isLightDue(long nowNanos) {
+        CommandQueue waiting = proposals.waiting();
+        return waiting.backlogs().keepsEntriesShort(nowNanos)
+                && inFlight(Clients.LIGHT) < LIGHT_PROPOSALS_MAX
+                && waiting.firstFits(Clients.LIGHT, Long.MAX_VALUE, nowNanos);
+    }
+
+    private int inFlight(Clients clients) {
+        int count = 0;
+        for (PendingProposal proposal : inFlight) {
+            count += proposal.clients == clients ? 1 : 0;
+        }
+        return count;
     }
 
     private long bytesInFlight() {
@@ -86,8 +117,10 @@ final class ProposalForwarder {
     /// @param term the term in which `leader` leads
     /// @return a task that sends the proposal
     Runnable take(String leader, long term) {
-        PendingProposal proposal = proposals.take();
-
+        PendingProposal proposal =
+                proposals.take(
+                        isLightDue(System.nanoTime()) ? Clients.LIGHT : Clients.ALL,
+                        proposals.waiting().batchBytesMax());
         proposal.term = term;
         proposal.forwardedTo = leader;
         inFlight.add(proposal);
@@ -132,7 +165,9 @@ final class ProposalForwarder {
     /// Records that a proposal of this node was applied locally.
     void applied(PendingProposal proposal) {
         if (inFlight.remove(proposal)) {
-            timing.proposalEnded(proposal.beganNanos, System.nanoTime());
+            long now = System.nanoTime();
+            timing.proposalEnded(proposal.beganNanos, now);
+            proposals.waiting().backlogs().batchEnded(proposal.beganNanos, now);
         }
     }
 

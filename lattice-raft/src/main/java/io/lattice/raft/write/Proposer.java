@@ -3,6 +3,7 @@ package io.lattice.raft.write;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.proto.etcdserverpb.AlarmRequest;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.raft.peer.PeerSender;
@@ -16,6 +17,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -51,6 +53,19 @@ public final class Proposer {
     /// would cost a single writer more than it saves.
     private static final int INLINE_COMPLETIONS_MAX = 16;
 
+    /// A command that changes nothing, for a proposal that only has to carry a hint.
+    private static final Command NO_OP =
+            Command.newBuilder().setAlarm(AlarmRequest.getDefaultInstance()).build();
+
+    private static final Completion NOBODY_WAITS =
+            new Completion() {
+                @Override
+                public void done(Outcome outcome) {}
+
+                @Override
+                public void failed(ProposalFailure failure) {}
+            };
+
     private final LeadershipView raft;
     private final WriteSettings settings;
     private final Executor completions;
@@ -58,6 +73,7 @@ public final class Proposer {
     private final ReentrantLock lock = new ReentrantLock();
     private final Submitter submitter;
     // All guarded by lock.
+    private final Backlogs backlogs = new Backlogs(System.nanoTime());
     private final CommandQueue waiting;
     private final PendingProposals proposals;
     private final BatchTiming timing;
@@ -93,7 +109,7 @@ public final class Proposer {
         this.raft = raft;
         this.settings = settings;
         this.completions = completions;
-        this.waiting = new CommandQueue(settings);
+        this.waiting = new CommandQueue(settings, backlogs);
         this.proposals = new PendingProposals(waiting, origin);
         this.timing = new BatchTiming(settings.batchWaitMax().toNanos(), System.nanoTime());
         this.submitter = new Submitter(lock, new Work());
@@ -132,6 +148,16 @@ public final class Proposer {
         seconds = clock;
     }
 
+    /// Sets the test of whether the log may hold the hints by which the nodes keep entries short.
+    public void hintIf(BooleanSupplier allowed) {
+        lock.lock();
+        try {
+            proposals.hint(allowed);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /// Sets the source of the command with which this node's entries may begin while it leads.
     public void beginEntriesWith(EntryPrelude source) {
         prelude = source;
@@ -148,12 +174,17 @@ public final class Proposer {
         return candidate == proposals.origin();
     }
 
+    /// Replicates a command of the node itself.
+    public void propose(Command command, Completion completion) {
+        propose(command, Writer.NODE, completion);
+    }
+
     /// Replicates `command`. The caller must have checked its size, because it goes into a log
     /// entry unchanged.
-    public void propose(Command command, Completion completion) {
+    public void propose(Command command, Writer writer, Completion completion) {
         long now = System.nanoTime();
         Pending pending =
-                new Pending(command, now + settings.requestTimeout().toNanos(), completion);
+                new Pending(command, writer, now + settings.requestTimeout().toNanos(), completion);
         ProposalFailure refused = null;
         Runnable alone = null;
         AllVotersAck held = answers;
@@ -162,7 +193,7 @@ public final class Proposer {
         try {
             if (stopped) {
                 refused = ProposalFailure.STOPPED;
-            } else if (!full && waiting.add(pending)) {
+            } else if (!full && waiting.add(pending, now)) {
                 alone = takeAlone();
             } else {
                 refused = ProposalFailure.TOO_MANY_REQUESTS;
@@ -174,6 +205,20 @@ public final class Proposer {
             completion.failed(refused);
         } else if (alone != null) {
             alone.run();
+        }
+    }
+
+    /// Records that a client waits for the log without writing, as a linearizable read does. It takes
+    /// the lock only while some client has a backlog.
+    public void noteReader(int client) {
+        long now = System.nanoTime();
+        if (backlogs.hasHeavyClient(now)) {
+            lock.lock();
+            try {
+                backlogs.noteRequest(client, now);
+            } finally {
+                lock.unlock();
+            }
         }
     }
 
@@ -294,7 +339,9 @@ public final class Proposer {
         long now = System.nanoTime();
         return Math.max(
                 leads ? entries.nanosUntilRoom(now) : forwarder.nanosUntilRoom(now),
-                timing.nanosToWait(commands(), now));
+                backlogs.keepsEntriesShort(now)
+                        ? timing.nanosUntilRetry(now)
+                        : timing.nanosToWait(commands(), now));
     }
 
     /// Notifies the followers of a committed entry that is about to be applied on this node. Called
@@ -311,7 +358,7 @@ public final class Proposer {
 
         lock.lock();
         try {
-
+            exchangeHints(batch);
             answered = entries.applied(batch);
             for (int i = 0; i < batch.getProposalsCount(); i++) {
                 Proposal proposal = batch.getProposals(i);
@@ -333,6 +380,18 @@ public final class Proposer {
             f.answerCommitted(LogPosition.NONE);
         }
         advanced(position);
+    }
+
+    /// Reads the hints in an applied entry, and sees to it that this node's hint is repeated in time. The
+    /// caller holds the lock.
+    private void exchangeHints(CommandBatch batch) {
+        long now = System.nanoTime();
+        backlogs.applied(batch, now);
+        if (!stopped && backlogs.owesHint(now) && proposals.mayHint()) {
+            backlogs.hinted(now);
+            long deadline = now + settings.requestTimeout().toNanos();
+            var _ = waiting.add(new Pending(NO_OP, Writer.NODE, deadline, NOBODY_WAITS), now);
+        }
     }
 
     /// Returns a task that delivers a proposal's outcomes. The task does so directly, or on another
@@ -384,7 +443,7 @@ public final class Proposer {
         }
     }
 
-    /// Fails the commands whose deadline has passed. Called every few milliseconds while it returns
+    /// Fails the commands whose deadline has passed, or that nobody waits for. Called every few milliseconds while it returns
     /// true, and less often otherwise.
     ///
     /// @return whether any work is still pending
@@ -394,7 +453,7 @@ public final class Proposer {
         Runnable givenUp;
         lock.lock();
         try {
-            late = waiting.removeLate(nowNanos);
+            late = waiting.removeAbandoned(nowNanos);
             if (commands() > 0) {
                 submitter.wake();
             }

@@ -18,7 +18,9 @@ class ProposalForwarderTest {
     private final FakeLeadershipView raft = new FakeLeadershipView();
     private final FakePeers peers = new FakePeers();
     private final CommandQueue waiting =
-            new CommandQueue(TestSettings.writes(TestSettings.BATCH_WAIT_MAX));
+            new CommandQueue(
+                    TestSettings.writes(TestSettings.BATCH_WAIT_MAX),
+                    new Backlogs(System.nanoTime()));
     private final PendingProposals proposals = new PendingProposals(waiting, 42);
     private final BatchTiming timing = new BatchTiming(0, 0);
     private final ProposalForwarder forwarder =
@@ -49,7 +51,8 @@ class ProposalForwarderTest {
         assertThat(
                         waiting.add(
                                 new CommandQueue.Pending(
-                                        ProposerFixture.put(key, 1), ++deadline, null)))
+                                        ProposerFixture.put(key, 1), Writer.NODE, ++deadline, null),
+                                System.nanoTime()))
                 .isTrue();
         return forwarder.take("n2", 3);
     }
@@ -86,7 +89,7 @@ class ProposalForwarderTest {
         peers.next("n2").forwarded(ForwardReply.Result.NOT_APPENDED);
         peers.next("n2").forwarded(ForwardReply.Result.NOT_APPENDED);
 
-        assertThat(proposals.take().proposal.getCommandsList())
+        assertThat(proposals.take(CommandQueue.Clients.ALL, 1 << 20).proposal.getCommandsList())
                 .extracting(FakeDivision.Submitted::key)
                 .containsExactly("a", "b");
     }

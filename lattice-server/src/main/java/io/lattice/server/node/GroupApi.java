@@ -118,6 +118,7 @@ final class GroupApi {
                         limits,
                         authorities,
                         scans,
+                        node.threads().fairRenewals(),
                         gate,
                         memory.bytesMax(),
                         pools);

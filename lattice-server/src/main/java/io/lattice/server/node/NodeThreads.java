@@ -6,14 +6,11 @@ import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.config.LatticeConfig;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /// The thread pools that all groups of a node share, and the polls that last as long as the node.
 /// Thread-safe.
@@ -23,6 +20,8 @@ final class NodeThreads implements AutoCloseable {
 
     private static final int WATCH_HISTORY_THREADS = 2;
 
+    private static final int RENEWAL_THREADS = 3;
+
     /// There are two because measuring the tenants' storage may flush a store.
     private static final int SCHEDULER_THREADS = 2;
 
@@ -31,32 +30,29 @@ final class NodeThreads implements AutoCloseable {
     private final ScheduledExecutorService scheduler =
             Executors.newScheduledThreadPool(SCHEDULER_THREADS, named("lattice-looks-"));
     private final List<PeriodicTask> polls = new CopyOnWriteArrayList<>();
-    private final ExecutorService scans;
-    private final FairExecutor fairScans;
-    private final FairExecutor fairHistory;
+    private final int scanThreads = Math.max(2, Processors.usable());
+
+    /// The additional thread is for other clients while one client's reads occupy the processors.
+    private final ExecutorService scans =
+            Executors.newFixedThreadPool(scanThreads + 1, named("lattice-scan-"));
+
+    private final ExecutorService renewals =
+            Executors.newFixedThreadPool(RENEWAL_THREADS, named("lattice-renewals-"));
+    private final FairExecutor fairScans =
+            new FairExecutor(scans, scanThreads + 1, scanThreads, SCANS_WAITING_MAX);
+
+    // The limits on watch streams and on keepalives already bound these queues.
+    private final FairExecutor fairHistory =
+            new FairExecutor(
+                    watchHistory, WATCH_HISTORY_THREADS, WATCH_HISTORY_THREADS, Integer.MAX_VALUE);
+    private final FairExecutor fairRenewals =
+            new FairExecutor(renewals, RENEWAL_THREADS, RENEWAL_THREADS - 1, Integer.MAX_VALUE);
 
     /// Creates the pools. With a control plane, no tenant may occupy all threads of a pool.
     NodeThreads(LatticeConfig config) {
-        int scanThreads = Math.max(2, Processors.usable());
-        int spare =
-                config.controlPlane().mode() == LatticeConfig.ControlPlaneMode.STANDALONE ? 0 : 1;
-        this.scans =
-                new ThreadPoolExecutor(
-                        scanThreads,
-                        scanThreads,
-                        0,
-                        TimeUnit.SECONDS,
-                        new ArrayBlockingQueue<>(SCANS_WAITING_MAX),
-                        named("lattice-scan-"));
-        this.fairScans =
-                new FairExecutor(scans, scanThreads, scanThreads - spare, SCANS_WAITING_MAX);
-        // The limit on watch streams already bounds the number of queued history reads.
-        this.fairHistory =
-                new FairExecutor(
-                        watchHistory,
-                        WATCH_HISTORY_THREADS,
-                        WATCH_HISTORY_THREADS - spare,
-                        Integer.MAX_VALUE);
+        if (config.controlPlane().mode() != LatticeConfig.ControlPlaneMode.STANDALONE) {
+            share();
+        }
     }
 
     private static ThreadFactory named(String prefix) {
@@ -73,20 +69,26 @@ final class NodeThreads implements AutoCloseable {
         return watchHistory;
     }
 
-    /// Returns the threads of [#watchHistory], scheduled fairly among tenants.
+    /// Returns the threads of [#watchHistory], scheduled fairly among tenants and clients.
     FairExecutor fairHistory() {
         return fairHistory;
     }
 
-    /// Returns the threads for potentially long reads, scheduled fairly among tenants.
+    /// Returns the threads for potentially long reads, scheduled fairly among tenants and clients.
     FairExecutor fairScans() {
         return fairScans;
     }
 
+    /// Returns the threads that check and batch lease renewals. No read of keys waits for them.
+    FairExecutor fairRenewals() {
+        return fairRenewals;
+    }
+
     /// Keeps any tenant from occupying all threads of a pool from now on.
     void share() {
-        fairScans.share();
-        fairHistory.share();
+        fairScans.share(scanThreads - 1);
+        fairHistory.share(WATCH_HISTORY_THREADS - 1);
+        fairRenewals.share(RENEWAL_THREADS - 1);
     }
 
     /// Runs a poll until the threads are closed. A poll that fails is logged and runs again.
@@ -100,6 +102,7 @@ final class NodeThreads implements AutoCloseable {
     public void close() {
         polls.forEach(PeriodicTask::stop);
         scans.shutdownNow();
+        renewals.shutdownNow();
         watchHistory.shutdownNow();
         scheduler.shutdownNow();
     }

@@ -47,6 +47,9 @@ public final class FeatureLevel {
     /// The level from which an adoption records its source's credentials, and is read-only by default.
     public static final int READ_ONLY_COPIES = 10;
 
+    /// The level from which proposals carry the hints by which nodes keep log entries short.
+    public static final int FAIR_WRITES = 10;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this

@@ -40,6 +40,7 @@ public final class TxnWork {
     private int puts;
     private int ranges;
     private int rangeDeletes;
+    private boolean comparesRange;
     private boolean dependsOnData;
     private boolean attachesToLease;
 
@@ -51,8 +52,8 @@ public final class TxnWork {
 
     private void count(Compare compare) {
         operations++;
-        dependsOnData |=
-                !compare.getRangeEnd().isEmpty() || compare.getTarget() == CompareTarget.VALUE;
+        comparesRange |= !compare.getRangeEnd().isEmpty();
+        dependsOnData |= comparesRange || compare.getTarget() == CompareTarget.VALUE;
     }
 
     private void count(RequestOp operation) {
@@ -72,6 +73,11 @@ public final class TxnWork {
     /// Returns whether the transaction scans ranges, compares values or writes stored values again.
     public boolean dependsOnData() {
         return dependsOnData;
+    }
+
+    /// Returns whether the transaction compares, reads or deletes a range, which may hold any number of keys.
+    public boolean hasRanges() {
+        return comparesRange || ranges + rangeDeletes > 0;
     }
 
     /// Returns whether a put of the transaction names a lease.
