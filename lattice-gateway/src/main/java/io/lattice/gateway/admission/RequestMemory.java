@@ -3,11 +3,13 @@ package io.lattice.gateway.admission;
 import io.grpc.Attributes;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
+import io.lattice.raft.connections.FairReserve;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the memory that requests hold across all connections of a port. It counts request
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// always left for the next tenant, however many there are. The fraction is two thirds when a large
 /// request (over 64 KiB) needs memory, and three quarters when a small one does. Clients that
 /// belong to no tenant count as one tenant, with a fraction of one fifth. A request that does not
-/// fit is refused.
+/// fit is refused, unless its client holds little ([FairReserve]).
 ///
 /// Thread-safe.
 public final class RequestMemory extends ServerTransportFilter {
@@ -39,7 +41,11 @@ public final class RequestMemory extends ServerTransportFilter {
 
     // Guarded by this.
     private final Map<String, Long> heldByAccount = new HashMap<>();
+    private final Map<Holder, Long> heldByClient = new HashMap<>();
     private long held;
+
+    /// Whom a claim counts against.
+    private record Holder(String account, ClientId client) {}
 
     /// Creates the memory budget of a port.
     ///
@@ -60,7 +66,24 @@ public final class RequestMemory extends ServerTransportFilter {
     public static Claim claim(Attributes connection, @Nullable String namedTenant) {
         RequestMemory memory =
                 Objects.requireNonNull(connection.get(OF_PORT), "a port without request memory");
-        return memory.new Claim(connection, namedTenant);
+        return memory.new Claim(() -> holder(connection, namedTenant));
+    }
+
+    /// Returns an empty claim for a request that another node has relayed.
+    public Claim claim(Tenant tenant, ClientId client) {
+        return new Claim(() -> new Holder(tenant.name(), client));
+    }
+
+    private static Holder holder(Attributes connection, @Nullable String namedTenant) {
+        Supplier<ClientId> clients = connection.get(TenantAdmission.CLIENT_OF);
+        ClientId client = clients == null ? ClientId.NODE : clients.get();
+        Function<@Nullable String, @Nullable Tenant> tenants =
+                connection.get(TenantAdmission.TENANT_OF);
+        if (tenants == null) {
+            return new Holder(PORT_WITHOUT_TENANTS, client);
+        }
+        Tenant tenant = tenants.apply(namedTenant);
+        return new Holder(tenant == null ? NO_TENANT : tenant.name(), client);
     }
 
     /// Returns the bytes that all claims hold.
@@ -80,14 +103,14 @@ public final class RequestMemory extends ServerTransportFilter {
 
     /// The memory reserved for one request. Used by one thread at a time.
     public final class Claim {
-        private final Attributes connection;
-        private final @Nullable String namedTenant;
-        private @Nullable String account;
+        /// Is dropped after its use, so that a claim does not keep its call on the heap.
+        private @Nullable Supplier<Holder> finder;
+
+        private @Nullable Holder holder;
         private long bytes;
 
-        private Claim(Attributes connection, @Nullable String namedTenant) {
-            this.connection = connection;
-            this.namedTenant = namedTenant;
+        private Claim(Supplier<Holder> finder) {
+            this.finder = finder;
         }
 
         /// Sets how much the request holds. Shrinking always succeeds.
@@ -97,14 +120,22 @@ public final class RequestMemory extends ServerTransportFilter {
             if (wanted == bytes) {
                 return null;
             }
-            String name = account();
+            if (holder == null) {
+                holder = Objects.requireNonNull(finder).get();
+                finder = null;
+            }
+            String name = holder.account();
             synchronized (RequestMemory.this) {
                 long after = heldByAccount.getOrDefault(name, 0L) + wanted - bytes;
+                long ofClient = heldByClient.getOrDefault(holder, 0L) + wanted - bytes;
                 long allowed = allowed(name, wanted);
-                if (wanted > bytes && after > allowed) {
+                if (wanted > bytes
+                        && after > allowed
+                        && !FairReserve.admits(allowed, after - allowed, ofClient)) {
                     return refusal(after, allowed);
                 }
                 heldByAccount.compute(name, (_, _) -> after == 0 ? null : after);
+                heldByClient.compute(holder, (_, _) -> ofClient == 0 ? null : ofClient);
                 held += wanted - bytes;
             }
             bytes = wanted;
@@ -114,20 +145,6 @@ public final class RequestMemory extends ServerTransportFilter {
         /// Releases all memory of this claim. The claim may grow again afterwards.
         public void release() {
             var _ = resize(0);
-        }
-
-        private String account() {
-            if (account == null) {
-                Function<@Nullable String, @Nullable Tenant> tenants =
-                        connection.get(TenantAdmission.TENANT_OF);
-                if (tenants == null) {
-                    account = PORT_WITHOUT_TENANTS;
-                } else {
-                    Tenant tenant = tenants.apply(namedTenant);
-                    account = tenant == null ? NO_TENANT : tenant.name();
-                }
-            }
-            return account;
         }
     }
 

@@ -95,6 +95,10 @@ public final class AuthGate implements ServerInterceptor {
         Executor loop = CallLoop.current();
         LateListener<Q> late = new LateListener<>(loop);
         LateCall<Q, A> waiting = new LateCall<>(call);
+        if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            // A request counts against the memory for requests only once it has been read.
+            call.request(1);
+        }
         gate.awaitApplied(
                 () -> late.begin(() -> begin(waiting, headers, next, context, caller)),
                 failure -> late.refuse(call, failure));

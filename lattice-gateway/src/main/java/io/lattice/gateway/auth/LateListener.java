@@ -3,6 +3,7 @@ package io.lattice.gateway.auth;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusRuntimeException;
+import io.lattice.gateway.rpc.CallPlace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -15,18 +16,21 @@ import org.slf4j.LoggerFactory;
 
 /// A gRPC call listener for a call whose start is deferred until this node has applied the log
 /// entry that issued the call's auth token (see [AuthGate]). It buffers the call's events and
-/// replays them to the service once the call starts. The buffer stays small, because no request is
-/// read until a service asks for it. Confined to the call's event loop.
+/// replays them to the service once the call starts. The buffer holds at most one request, because no
+/// further one is read until a service asks for it. The call's [CallPlace] is held until [#begin] or
+/// [#refuse] has been called. Confined to the call's event loop.
 final class LateListener<Q> extends ServerCall.Listener<Q> {
     private static final Logger LOG = LoggerFactory.getLogger(LateListener.class);
 
     private final Executor loop;
+    private final CallPlace place = CallPlace.current();
     private final List<Consumer<ServerCall.Listener<Q>>> missed = new ArrayList<>();
     private ServerCall.@Nullable Listener<Q> service;
     private boolean over;
 
     LateListener(Executor loop) {
         this.loop = loop;
+        place.hold();
     }
 
     /// Starts the call unless the client has cancelled it. May be called from any thread.
@@ -36,7 +40,10 @@ final class LateListener<Q> extends ServerCall.Listener<Q> {
 
     private void onLoop(Runnable part) {
         try {
-            loop.execute(part);
+            loop.execute(() -> {
+                place.release();
+                part.run();
+            });
         } catch (RejectedExecutionException e) {
             LOG.debug("an event loop has ended, and its calls with it", e);
         }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.bouncycastle.crypto.generators.OpenBSDBCrypt;
 
 /// Hashes and verifies passwords with bcrypt. bcrypt is deliberately slow, so the work runs on a
-/// few dedicated threads that are scheduled fairly among tenants. Each queued password counts
+/// few dedicated threads that are scheduled fairly among tenants and clients. Each queued password counts
 /// against its tenant's limit on pending hashes. Thread-safe.
 public final class Passwords implements AutoCloseable {
     /// Maximum password length in UTF-8. bcrypt ignores further bytes.
@@ -60,13 +60,15 @@ public final class Passwords implements AutoCloseable {
     ///
     /// @throws io.grpc.StatusRuntimeException if the tenant has too many queued passwords
     void run(int keyspace, Reply<?> reply, Runnable part) {
-        Share share = places.of(keyspace);
+        Share share = places.of(keyspace).of(reply.client());
         share.take(1);
-        lanes.of(keyspace)
+        lanes.of(keyspace, reply.client())
                 .execute(() -> {
                     share.release(1);
                     if (reply.isWanted()) {
                         reply.guard(part);
+                    } else {
+                        reply.abandon();
                     }
                 });
     }

@@ -321,6 +321,11 @@ public final class ClientPort {
         return connections.count().open();
     }
 
+    /// Returns the limit on the memory that requests hold.
+    public RequestMemory requestMemory() {
+        return memory;
+    }
+
     /// Returns the bytes that requests hold across all connections.
     long requestBytes() {
         return memory.heldBytes();

@@ -107,6 +107,8 @@ public final class InspectService {
                     () -> {
                         if (reply.isWanted()) {
                             reply.guard(() -> reply.ok(page.get()));
+                        } else {
+                            reply.abandon();
                         }
                     };
             gate.awaitRead(

@@ -2,8 +2,10 @@ package io.lattice.gateway.kv;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
+import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
@@ -76,7 +78,12 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
             Executor lane,
             ActiveReads reads,
             int recordBytesMax,
-            Caller caller) {
+            Caller caller,
+            ClientId client) {
+        ResponseMemory.Account memory() {
+            return reads.memory().of(keyspace, client);
+        }
+
         QueryExecutor query(ReadView view) {
             return new QueryExecutor(view, headers, caller);
         }
@@ -200,7 +207,11 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     private void step() throws IOException {
         Status reason = cutOff;
         if (gone) {
+            boolean unanswered = !over;
             end();
+            if (unanswered) {
+                call.onError(Reply.ABANDONED);
+            }
             // Release only here, because the last part is in flight until the call closes.
             if (claim != null) {
                 claim.release();
@@ -210,7 +221,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         } else if (!over) {
             ResponseMemory.Claim mine = claim;
             if (mine == null) {
-                mine = context.reads.memory().of(context.keyspace).claim(claimedBytes, this);
+                mine = context.memory().claim(claimedBytes, this);
                 claim = mine;
             }
             if (mine.isHeld()) {

@@ -211,14 +211,16 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
 
     private ChunkedRead.ReadContext place() {
         int keyspace = Tenant.current().keyspace();
+        ClientId client = ClientId.current();
         return new ChunkedRead.ReadContext(
                 group,
                 headers,
                 keyspace,
-                scans.of(keyspace),
+                scans.of(keyspace, client),
                 reads,
                 limits.requestBytes(),
-                Credentials.current());
+                Credentials.current(),
+                client);
     }
 
     private static <A extends MessageLite> A whole(
@@ -286,8 +288,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
             return new CommandResponder<>(reply);
         }
         ChunkedRead.ReadContext context = place();
-        LargeResponse answer =
-                new LargeResponse(context.reads().memory().of(context.keyspace()), stream);
+        LargeResponse answer = new LargeResponse(context.memory(), stream);
         PacedCall paced = new PacedCall(call, answer::close);
         return new CommandResponder<>(
                 reply,

@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.rpc.ErrorMapper;
+import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
 import io.lattice.statemachine.metrics.Timings;
@@ -48,6 +49,10 @@ final class Read<A extends MessageLite> {
 
     /// Starts the read. Call it once this node has applied everything that the read must see.
     void start() {
+        if (paced.isClosed()) {
+            fail(Reply.ABANDONED);
+            return;
+        }
         try {
             if (!question.isSingleKey() || !answerFromMemory()) {
                 context.lane().execute(this::read);
@@ -69,6 +74,7 @@ final class Read<A extends MessageLite> {
 
     private void read() {
         if (paced.isClosed()) {
+            fail(Reply.ABANDONED);
             return;
         }
         try {
@@ -107,11 +113,7 @@ final class Read<A extends MessageLite> {
     private boolean reply(A answer) {
         int bytes = answer.getSerializedSize();
         if (bytes > UNCLAIMED_BYTES_MAX) {
-            ResponseMemory.Claim mine =
-                    context.reads()
-                            .memory()
-                            .of(context.keyspace())
-                            .tryClaim(bytes, () -> stream.reset(false));
+            ResponseMemory.Claim mine = context.memory().tryClaim(bytes, () -> stream.reset(false));
             if (mine == null) {
                 return false;
             }

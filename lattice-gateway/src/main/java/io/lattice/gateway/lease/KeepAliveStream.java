@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.lattice.gateway.admission.Share;
+import io.lattice.gateway.rpc.CallPlace;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -35,6 +36,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
     private final Renewer renewer;
     private final Share inFlight;
+    private final CallPlace place = CallPlace.current();
     private final Permit permit;
     private final Supplier<ResponseHeader> header;
     private final Consumer<KeepAliveStream> ended;
@@ -102,6 +104,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             fail(refusal.asRuntimeException());
             return;
         }
+        place.hold();
         long id = request.getID();
         try {
             before = header.get();
@@ -111,8 +114,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         }
     }
 
-    private void failRenewal(RuntimeException cause) {
+    private void endRenewal() {
         inFlight.release(1);
+        place.release();
+    }
+
+    private void failRenewal(RuntimeException cause) {
+        endRenewal();
         fail(cause);
     }
 
@@ -122,7 +130,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
                 new Renewals.Answer() {
                     @Override
                     public void renewed(long ttlSeconds) {
-                        inFlight.release(1);
+                        endRenewal();
                         answer(before, id, ttlSeconds);
                     }
 

@@ -218,7 +218,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 new KeepAliveStream(
                         (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
                         renewer(route),
-                        pools.of(Limit.KEEPALIVES).of(route.keyspace()),
+                        pools.of(Limit.KEEPALIVES).of(route.keyspace()).of(ClientId.current()),
                         permit(route.keyspace()),
                         () -> header(route.keyspace()),
                         streams::remove);

@@ -9,6 +9,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.kv.KvService;
 import io.lattice.gateway.lease.LeaseService;
+import io.lattice.gateway.rpc.CallPlace;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
@@ -118,6 +119,10 @@ final class BlockingTenantClient {
     private static <Q, A> Future<A> begin(BiConsumer<Q, StreamObserver<A>> method, Q request) {
         CompletableFuture<A> answer = new CompletableFuture<>();
         method.accept(request, new Answer<>(answer));
+        // An interrupted caller leaves the request in its queue.
+        CallPlace place = CallPlace.current();
+        place.hold();
+        var _ = answer.whenComplete((_, _) -> place.release());
         return answer;
     }
 

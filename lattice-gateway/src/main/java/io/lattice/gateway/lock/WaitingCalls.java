@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
@@ -114,9 +115,8 @@ public final class WaitingCalls {
     /// Starts a call on its own virtual thread. Must be called within the gRPC service method.
     <T> void begin(StreamObserver<T> observer, Steps<T> steps) {
         ServerCallStreamObserver<T> call = (ServerCallStreamObserver<T>) observer;
-        Client<T> client =
-                new Client<>(
-                        call, new Semaphore(0), new Place(places.of(Tenant.current().keyspace())));
+        Share share = places.of(Tenant.current().keyspace()).of(ClientId.current());
+        Client<T> client = new Client<>(call, new Semaphore(0), new Place(share));
         Thread thread =
                 Thread.ofVirtual()
                         .name("lattice-waiting")

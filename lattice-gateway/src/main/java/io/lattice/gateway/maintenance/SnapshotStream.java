@@ -57,7 +57,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
             Status.DATA_LOSS.withDescription(ErrorMapper.DAMAGED.getDescription());
 
     private final GroupHandle group;
-    private final ResponseMemory memory;
+    private final ResponseMemory.Account memory;
     private final Tenants tenants;
     private final int keyspace;
     private final ServerCallStreamObserver<SnapshotResponse> call;
@@ -70,7 +70,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     /// @param call a call that has just started
     SnapshotStream(
             GroupHandle group,
-            ResponseMemory memory,
+            ResponseMemory.Account memory,
             Tenants tenants,
             int keyspace,
             ServerCallStreamObserver<SnapshotResponse> call) {
@@ -107,7 +107,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     /// Sends everything and ends the call.
     void run() {
         try {
-            ResponseMemory.Claim claim = memory.of(keyspace).claim(MEMORY_BYTES, this);
+            ResponseMemory.Claim claim = memory.claim(MEMORY_BYTES, this);
             try (Activity.Run run = Activity.BACKUP.begin()) {
                 await(claim::isHeld, group.store());
                 send(claim);
@@ -119,9 +119,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
         } catch (IOException | RuntimeException | Error e) {
             Status status = e instanceof DamagedFileException ? DAMAGED : ErrorMapper.status(e);
             LOG.info("a snapshot ends early: {}", status);
-            if (!call.isCancelled()) {
-                call.onError(status.asRuntimeException());
-            }
+            call.onError(status.asRuntimeException());
         }
     }
 

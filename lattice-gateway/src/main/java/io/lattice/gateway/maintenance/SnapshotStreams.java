@@ -2,6 +2,7 @@ package io.lattice.gateway.maintenance;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenants;
@@ -36,7 +37,13 @@ final class SnapshotStreams {
             call.onError(refusal.asRuntimeException());
             return;
         }
-        SnapshotStream stream = new SnapshotStream(group, memory, tenants.get(), keyspace, call);
+        SnapshotStream stream =
+                new SnapshotStream(
+                        group,
+                        memory.of(keyspace, ClientId.current()),
+                        tenants.get(),
+                        keyspace,
+                        call);
         Thread.ofPlatform()
                 .name("lattice-snapshot")
                 .daemon()

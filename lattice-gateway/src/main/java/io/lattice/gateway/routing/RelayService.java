@@ -9,8 +9,12 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Admitted;
+import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
+import io.lattice.gateway.rpc.CallPlaces;
+import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.proto.peer.RelayGrpc;
@@ -29,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// admitted, with the services of a group on this node. It trusts the other node about the
 /// certificate. That node may have missed a change, so the certificate's rights are checked again
 /// here, as are tokens and permissions. It never relays a call further, so a sick member
-/// refuses it.
+/// refuses it. The calls count against this node's limits, as those of its own clients do.
 ///
 /// Calls start on the event loops of the Raft port. Thread-safe.
 public final class RelayService implements BindableService {
@@ -45,6 +49,8 @@ public final class RelayService implements BindableService {
     private final Predicate<Admitted> decidable;
     private final EndableStreams lasting = new EndableStreams();
     private final AtomicInteger inFlight = new AtomicInteger();
+    private final CallPlaces places;
+    private volatile @Nullable RequestMemory memory;
     private volatile boolean stopping;
 
     /// Creates the service.
@@ -54,7 +60,9 @@ public final class RelayService implements BindableService {
     public RelayService(
             Supplier<Tenants> tenants,
             Function<String, @Nullable GroupServices> groups,
-            Predicate<Admitted> decidable) {
+            Predicate<Admitted> decidable,
+            CallPlaces places) {
+        this.places = places;
         this.decidable = decidable;
         this.tenants = tenants;
         this.groups = groups;
@@ -71,6 +79,12 @@ public final class RelayService implements BindableService {
                             return new Requests(wire);
                         })
                 .build();
+    }
+
+    /// Counts large requests against the memory of the client port from now on, because that port
+    /// opens later than this service.
+    public void countRequestsIn(RequestMemory ofClientPort) {
+        memory = ofClientPort;
     }
 
     /// Refuses further calls. The other nodes relay them to another member.
@@ -108,6 +122,22 @@ public final class RelayService implements BindableService {
                     ? lasting.guard(call, headers, service, denial)
                     : service.startCall(call, headers);
         });
+    }
+
+    /// Makes a method count its calls against this node's limits.
+    private <Q, A> ServerMethodDefinition<Q, A> limited(
+            ServerMethodDefinition<Q, A> method, Tenant tenant, ClientId client) {
+        RequestMemory requests = memory;
+        ServerCallHandler<Q, A> claiming =
+                (call, headers) -> {
+                    var service = method.getServerCallHandler().startCall(call, headers);
+                    return requests == null
+                            ? service
+                            : CheckedRequests.claiming(
+                                    call, () -> requests.claim(tenant, client), service);
+                };
+        return method.withServerCallHandler(
+                (call, headers) -> places.start(call, headers, claiming));
     }
 
     /// Receives the events of one relay stream.
@@ -154,7 +184,7 @@ public final class RelayService implements BindableService {
                     client.hasTokenHolder()
                             ? context.withValue(TokenWitness.VOUCHED, client.getTokenHolder())
                             : context,
-                    served,
+                    limited(served, tenant, admitted.id()),
                     services.leader());
         }
 

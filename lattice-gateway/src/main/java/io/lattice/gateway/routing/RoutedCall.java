@@ -197,6 +197,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
     @Override
     public void onCancel() {
         over = true;
+        request = null;
         if (service != null) {
             service.onCancel();
         }

@@ -10,6 +10,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.lattice.gateway.admission.Admitted;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.EpochCheck;
 import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
@@ -162,7 +163,7 @@ public final class TenantRouter implements Router {
                                 headers,
                                 members,
                                 target,
-                                memory.of(tenant.keyspace()),
+                                memory.of(tenant.keyspace(), ClientId.current()),
                                 loop);
         return (call, headers) ->
                 TenantFence.isLasting(call.getMethodDescriptor())

@@ -8,15 +8,12 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import io.lattice.gateway.admission.Limit;
-import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Pools;
-import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.admission.TenantMeter;
 import io.lattice.gateway.admission.Tenants;
 import io.lattice.gateway.methods.MethodTrait;
-import io.lattice.gateway.wire.StreamWarnings;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,15 +34,8 @@ public final class CallLimits implements ServerInterceptor {
     private final TenantAdmission admission;
     private final Supplier<Tenants> tenants;
     private final Pools pools;
-    private final Pool calls;
-    private final Pool streams;
-    private final ResponseMemory memory;
+    private final CallPlaces places;
     private final EndableStreams lasting = new EndableStreams();
-    private final StreamWarnings warnings = new StreamWarnings();
-
-    /// The limit for health check streams, which belong to no tenant and must not use a tenant's
-    /// slots.
-    private final Share healthStreams;
 
     /// Creates the interceptor. The caller has to call [#endDenied] periodically.
     public CallLimits(
@@ -56,10 +46,7 @@ public final class CallLimits implements ServerInterceptor {
         this.admission = admission;
         this.tenants = tenants;
         this.pools = pools;
-        this.calls = pools.of(Limit.CALLS);
-        this.streams = pools.of(Limit.STREAMS);
-        this.memory = memory;
-        this.healthStreams = new Pool(Limit.STREAMS, pools.capacity()).of(0);
+        this.places = new CallPlaces(pools, memory);
     }
 
     /// Ends the idle calls whose clients have lost access to their tenant.
@@ -75,16 +62,13 @@ public final class CallLimits implements ServerInterceptor {
         if (HealthGrpc.SERVICE_NAME.equals(method.getServiceName())) {
             return unary
                     ? next.startCall(call, headers)
-                    : new PlacedCall<>(call, healthStreams, memory.of(0))
-                            .start(headers, next, warnings);
+                    : places.startHealthStream(call, headers, next);
+        }
+        if (unary && !MethodTrait.LASTING.appliesTo(method)) {
+            return places.start(call, headers, next);
         }
         Tenant tenant = Tenant.current();
         int keyspace = tenant.keyspace();
-        PlacedCall<Q, A> placed =
-                new PlacedCall<>(call, (unary ? calls : streams).of(keyspace), memory.of(keyspace));
-        if (unary && !MethodTrait.LASTING.appliesTo(method)) {
-            return placed.start(headers, next, warnings);
-        }
         ServerCallHandler<Q, A> service =
                 method.getType().clientSendsOneMessage()
                         ? next
@@ -95,10 +79,10 @@ public final class CallLimits implements ServerInterceptor {
                                                 pools.of(Limit.LEASES).of(keyspace))
                                         .start(metadata, next);
         Supplier<@Nullable Status> denial = admission.access();
-        return placed.start(
+        return places.start(
+                call,
                 headers,
-                (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial),
-                warnings);
+                (guarded, metadata) -> lasting.guard(guarded, metadata, service, denial));
     }
 
     /// Returns the tenant's current rate meter. The tenant's quota may change while a stream is

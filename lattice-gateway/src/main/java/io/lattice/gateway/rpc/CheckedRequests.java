@@ -22,6 +22,7 @@ import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.statemachine.txn.TxnWork;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps gRPC services so that they refuse oversized or malformed request messages with the status
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The memory used for parsing is proportional to the size limit. A message is decompressed only up
 /// to the limit, unknown fields are dropped, and elements are counted before they are built. A
-/// large request counts against the [RequestMemory] until its call ends.
+/// large request counts against the [RequestMemory] until its [CallPlace] is freed.
 ///
 /// A marshaller cannot end a call. It therefore returns a refusal as a message value, and the
 /// call's listener ends the call.
@@ -98,9 +99,22 @@ public final class CheckedRequests {
                 (call, headers) ->
                         new Listener<>(
                                 call,
-                                headers,
+                                () ->
+                                        RequestMemory.claim(
+                                                call.getAttributes(),
+                                                headers.get(TenantAdmission.TENANT)),
                                 handler.startCall(
                                         (ServerCall<Q, R>) (ServerCall<?, R>) call, headers)));
+    }
+
+    /// Returns a listener that claims memory for a request that has been checked already, and then
+    /// passes it to `service`. This must be called while the call starts.
+    @SuppressWarnings("unchecked") // the listener accepts any request
+    public static <Q> ServerCall.Listener<Q> claiming(
+            ServerCall<Q, ?> call,
+            Supplier<RequestMemory.Claim> claims,
+            ServerCall.Listener<Q> service) {
+        return (ServerCall.Listener<Q>) new Listener<>(call, claims, service);
     }
 
     /// The marshaller that parses a request, or returns a [RefusedMessage] if it is refused.
@@ -202,15 +216,19 @@ public final class CheckedRequests {
 
     /// Ends the call when a request is refused. The service sees the call as cancelled.
     private static final class Listener<Q> extends ServerCall.Listener<Object> {
-        private final ServerCall<Object, ?> call;
+        private final ServerCall<?, ?> call;
         private final ServerCall.Listener<Q> service;
-        private final Metadata headers;
+        private final Supplier<RequestMemory.Claim> claims;
+        private final CallPlace place = CallPlace.current();
         private RequestMemory.@Nullable Claim claim;
         private boolean refused;
 
-        Listener(ServerCall<Object, ?> call, Metadata headers, ServerCall.Listener<Q> service) {
+        Listener(
+                ServerCall<?, ?> call,
+                Supplier<RequestMemory.Claim> claims,
+                ServerCall.Listener<Q> service) {
             this.call = call;
-            this.headers = headers;
+            this.claims = claims;
             this.service = service;
         }
 
@@ -243,7 +261,7 @@ public final class CheckedRequests {
                     || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {
                 return null;
             }
-            claim = RequestMemory.claim(call.getAttributes(), headers.get(TenantAdmission.TENANT));
+            claim = claims.get();
             return claim.resize(heapBytes);
         }
 
@@ -256,7 +274,7 @@ public final class CheckedRequests {
 
         private void release() {
             if (claim != null) {
-                claim.release();
+                place.whenFree(claim::release);
             }
         }
 

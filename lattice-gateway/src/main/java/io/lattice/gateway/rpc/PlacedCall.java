@@ -1,6 +1,7 @@
 package io.lattice.gateway.rpc;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -8,13 +9,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.StreamWarnings;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 
 /// Wraps a gRPC call so that it holds a place (one of its tenant's slots for concurrent calls or
-/// streams) until the transport has finished with it. The call is refused if no place is free. Its
+/// streams) until the transport and the node's queues have finished with it ([CallPlace]). The call
+/// is refused if no place is free. Its
 /// latest response, if larger than 1 KiB, counts against the tenant's budget for unread responses
 /// ([ResponseMemory]) until the call ends or its stream is writable again. The KV service counts
 /// its responses of 64 KiB or more itself.
@@ -37,6 +40,7 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private static final double DROP_FACTOR = 2;
 
     private final Share places;
+    private final CallPlace place;
     private final ResponseMemory.Account memory;
     private volatile boolean dropped;
 
@@ -47,6 +51,7 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     PlacedCall(ServerCall<Q, A> call, Share places, ResponseMemory.Account memory) {
         super(call);
         this.places = places;
+        this.place = new CallPlace(() -> places.release(1));
         this.memory = memory;
     }
 
@@ -55,16 +60,22 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         Status refusal = places.takeOrRefuse(1);
         if (refusal != null) {
             if (getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY) {
-                warnings.streamIsRefused(ClientAddresses.of(getAttributes()), places.used());
+                String address = ClientAddresses.of(getAttributes());
+                warnings.streamIsRefused(
+                        address.isEmpty() ? ClientId.current().host() : address, places.used());
             }
             close(refusal, new Metadata());
             return new Listener<>() {};
         }
+        Context context = place.in(Context.current());
+        Context outer = context.attach();
         try {
             return new Ending(next.startCall(this, headers));
         } catch (RuntimeException e) {
             end();
             throw e;
+        } finally {
+            context.detach(outer);
         }
     }
 
@@ -125,7 +136,7 @@ final class PlacedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             }
             over = true;
         }
-        places.release(1);
+        place.end();
         setUnread(0);
     }
 

@@ -16,6 +16,11 @@ import org.slf4j.LoggerFactory;
 public final class Reply<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
+    /// Ends a call whose client has gone.
+    @SuppressWarnings(
+            "StaticAssignmentOfThrowable") // only its status is read, and a stack trace is slow
+    public static final StatusRuntimeException ABANDONED = Status.CANCELLED.asRuntimeException();
+
     private final StreamObserver<T> observer;
     private final ClientId client = ClientId.current();
 
@@ -47,6 +52,11 @@ public final class Reply<T> {
     /// Returns for whom a command of this call is proposed.
     Writer writer(long estimatedUnits) {
         return new Writer(client.number(), estimatedUnits, this::isWanted);
+    }
+
+    /// Ends a call that is no longer [wanted][#isWanted]. It counts against the limits until then.
+    public void abandon() {
+        observer.onError(ABANDONED);
     }
 
     public void ok(T response) {

@@ -1,22 +1,27 @@
 package io.lattice.gateway.rpc;
 
 import io.grpc.Status;
-import io.lattice.gateway.admission.PerKeyspace;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Share;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the memory held by responses that clients have not read yet, across all connections of a
-/// node. Each tenant has an [Account] with its share of the budget.
+/// node. Each tenant has a share of the budget, and each of its clients has an [Account] in that share.
 ///
 /// Code that produces a large response claims memory first. If none is free, the claim waits behind
-/// the tenant's earlier claims. The limits on calls and streams bound the number of waiting claims.
+/// its client's earlier claims. Tenants take turns, and within a tenant the client that holds the
+/// least memory comes first. The limits on calls and streams bound the number of waiting claims.
 /// A client that stops reading is cut off after a timeout, which is shorter while its memory is
 /// needed: by default 10 seconds instead of 5 minutes. A response that already exists, such as that
 /// of a write, cannot wait and is counted even beyond the budget. The client of such a response, or
@@ -25,14 +30,18 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe. Holders of claims are notified without a lock held, on threads that have other work
 /// to do.
 public final class ResponseMemory {
+    private static final Comparator<Map.Entry<Share, ?>> BY_HELD =
+            Comparator.comparingLong(client -> client.getKey().usedByClient());
+
     private final Pool pool;
     private final Duration patience;
     private final Duration patienceWhenShort;
-    private final PerKeyspace<Account> accounts;
     private volatile boolean anyWaiting;
 
     // Guarded by this.
-    private final Set<Account> withWaiting = new LinkedHashSet<>();
+    /// The waiting claims by the share of their tenant, and then by that of their client.
+    private final Map<Share, Map<Share, Set<Claim>>> waiting = new LinkedHashMap<>();
+
     private final Set<Claim> held = new HashSet<>();
     private boolean granting;
 
@@ -53,7 +62,6 @@ public final class ResponseMemory {
     ///     needed
     public ResponseMemory(Pool pool, Duration patience, Duration patienceWhenShort) {
         this.pool = pool;
-        this.accounts = new PerKeyspace<>(keyspace -> new Account(pool.of(keyspace)));
         this.patience = patience;
         this.patienceWhenShort = patienceWhenShort;
     }
@@ -69,17 +77,14 @@ public final class ResponseMemory {
         return pool.bound().value();
     }
 
-    /// Returns the account of the tenant that owns this keyspace (the ID of a tenant's data).
-    public Account of(int keyspace) {
-        return accounts.of(keyspace);
+    /// Returns the account of a client of the tenant that owns this keyspace (the ID of a tenant's data).
+    public Account of(int keyspace, ClientId client) {
+        return new Account(pool.of(keyspace).of(client));
     }
 
-    /// One tenant's share of the response memory, with its queue of waiting claims.
+    /// One client's access to its tenant's share of the response memory.
     public final class Account {
         private final Share share;
-
-        /// Guarded by the memory's monitor.
-        private final Set<Claim> waiting = new LinkedHashSet<>();
 
         private Account(Share share) {
             this.share = share;
@@ -99,8 +104,9 @@ public final class ResponseMemory {
 
         private Claim enqueue(Claim claim) {
             synchronized (ResponseMemory.this) {
-                waiting.add(claim);
-                withWaiting.add(this);
+                waiting.computeIfAbsent(share.ofTenant(), _ -> new LinkedHashMap<>())
+                        .computeIfAbsent(share, _ -> new LinkedHashSet<>())
+                        .add(claim);
                 anyWaiting = true;
             }
             grant();
@@ -129,21 +135,28 @@ public final class ResponseMemory {
         }
 
         /// Returns whether responses that could not wait have taken the tenant beyond a multiple of
-        /// its share.
+        /// its share. That does not concern a client that holds little.
         public boolean exceeds(double factor) {
-            return share.used() > factor * share.max();
+            return exceeds(factor, 0);
+        }
+
+        private boolean exceeds(double factor, long bytes) {
+            long excess = share.used() - (long) (factor * share.max());
+            return excess > 0 && !share.isLight(excess + bytes, bytes);
         }
 
         /// Returns the status that refuses a further response if the tenant [exceeds][#exceeds] its
         /// share, or else null.
         public @Nullable Status refusalBeyond(double factor, long bytes) {
             long used = share.used();
-            return used > factor * share.max() ? share.refusalOf(used + bytes) : null;
+            return exceeds(factor, bytes) ? share.refusalOf(used + bytes) : null;
         }
 
         /// The caller holds the memory's monitor.
         private boolean isNeeded() {
-            return !waiting.isEmpty() || exceeds(1) || (anyWaiting && share.isBorrowing());
+            return waiting.containsKey(share.ofTenant())
+                    || share.used() > share.max()
+                    || (anyWaiting && share.isBorrowing());
         }
     }
 
@@ -204,8 +217,8 @@ public final class ResponseMemory {
             synchronized (ResponseMemory.this) {
                 if (held.remove(this)) {
                     account.share.release(bytes);
-                } else if (account.waiting.remove(this) && account.waiting.isEmpty()) {
-                    withWaiting.remove(account);
+                } else {
+                    dequeue(this);
                 }
             }
             if (anyWaiting) {
@@ -258,26 +271,50 @@ public final class ResponseMemory {
     private synchronized @Nullable Claim takeNext() {
         Claim next = firstThatFits();
         if (next == null) {
-            anyWaiting = !withWaiting.isEmpty();
+            anyWaiting = !waiting.isEmpty();
             granting = false;
             return null;
         }
-        Account account = next.account;
-        account.waiting.remove(next);
-        withWaiting.remove(account);
-        if (!account.waiting.isEmpty()) {
-            withWaiting.add(account);
+        dequeue(next);
+        Share client = next.account.share;
+        Map<Share, Set<Claim>> clients = waiting.get(client.ofTenant());
+        if (clients != null) {
+            moveToEnd(waiting, client.ofTenant());
+            moveToEnd(clients, client);
         }
         held.add(next);
         return next;
     }
 
-    /// Takes the bytes of the returned claim from its share.
+    private static <T> void moveToEnd(Map<Share, T> turns, Share share) {
+        T queue = turns.remove(share);
+        if (queue != null) {
+            turns.put(share, queue);
+        }
+    }
+
+    /// Removes a claim from its queue, if it waits. The caller holds the monitor.
+    private void dequeue(Claim claim) {
+        Share client = claim.account.share;
+        Map<Share, Set<Claim>> clients = waiting.get(client.ofTenant());
+        Set<Claim> claims = clients == null ? null : clients.get(client);
+        if (clients != null && claims != null && claims.remove(claim) && claims.isEmpty()) {
+            clients.remove(client);
+            if (clients.isEmpty()) {
+                waiting.remove(client.ofTenant());
+            }
+        }
+    }
+
+    /// Takes the bytes of the returned claim from its share. Only one client of a tenant is tried, so that
+    /// the small claims of others cannot keep a large one waiting.
     private @Nullable Claim firstThatFits() {
-        for (Account account : withWaiting) {
-            Claim first = account.waiting.iterator().next();
-            first.bytes = Math.min(first.bytes, account.share.max());
-            if (account.share.tryTake(first.bytes)) {
+        for (Map<Share, Set<Claim>> clients : waiting.values()) {
+            Map.Entry<Share, Set<Claim>> lightest = Collections.min(clients.entrySet(), BY_HELD);
+            Share share = lightest.getKey();
+            Claim first = lightest.getValue().iterator().next();
+            first.bytes = Math.min(first.bytes, share.max());
+            if (share.tryTake(first.bytes)) {
                 return first;
             }
         }

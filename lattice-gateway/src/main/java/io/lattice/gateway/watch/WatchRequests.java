@@ -2,6 +2,7 @@ package io.lattice.gateway.watch;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.lattice.gateway.rpc.CallPlace;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.proto.etcdserverpb.WatchCancelRequest;
@@ -63,6 +64,7 @@ final class WatchRequests {
     private final StreamThread thread;
     private final Subscriber subscriber;
     private final Outbox outbox;
+    private final CallPlace place = CallPlace.current();
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private final Map<Long, Watch> watches = new HashMap<>();
 
@@ -79,6 +81,9 @@ final class WatchRequests {
     private static final class Waiting {
         private final WatchRequest request;
         private boolean ready;
+
+        /// Whether the fence has yet to call back.
+        private boolean fenced;
 
         /// The watcher slots that a create request holds until it is served.
         private int places;
@@ -209,11 +214,27 @@ final class WatchRequests {
     }
 
     private void awaitFence(Waiting create, boolean now) {
+        place.hold();
+        create.fenced = true;
         context.fence()
                 .await(
                         now,
-                        begin -> thread.later(() -> passed(create, begin)),
-                        failure -> thread.later(() -> stream.end(failure)));
+                        begin ->
+                                thread.later(() -> leaveFence(create, () -> passed(create, begin))),
+                        failure ->
+                                thread.later(() -> leaveFence(create, () -> stream.end(failure))));
+    }
+
+    /// The fence refers to a request and its stream until here, even if the stream has ended. Both
+    /// keep their slots for that long.
+    private void leaveFence(Waiting create, Runnable next) {
+        place.release();
+        create.fenced = false;
+        if (closed) {
+            context.watchers().release(create.places);
+        } else {
+            next.run();
+        }
     }
 
     private void passed(Waiting create, long begin) {
@@ -380,7 +401,9 @@ final class WatchRequests {
 
     void clear() {
         closed = true;
-        waiting.forEach(request -> context.watchers().release(request.places));
+        waiting.stream()
+                .filter(request -> !request.fenced)
+                .forEach(request -> context.watchers().release(request.places));
         watches.values().forEach(watch -> context.watchers().release(watch.places()));
         waiting.clear();
         watches.clear();

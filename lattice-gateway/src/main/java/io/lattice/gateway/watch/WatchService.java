@@ -9,8 +9,8 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.FairExecutor;
-import io.lattice.gateway.admission.PerKeyspace;
 import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
@@ -35,7 +35,10 @@ import java.util.function.IntFunction;
 /// manually instead of through the generated base class.
 public final class WatchService implements BindableService {
     private final GroupHandle group;
-    private final PerKeyspace<WatchContext> contexts;
+
+    /// Creates the context of the stream that is starting on this thread, from its keyspace.
+    private final IntFunction<WatchContext> contexts;
+
     private final StreamDirectory streams = new StreamDirectory();
     private volatile boolean stopping;
 
@@ -55,7 +58,7 @@ public final class WatchService implements BindableService {
             Pool watchers) {
         this.group = group;
         this.contexts =
-                new PerKeyspace<>(keyspace ->
+                keyspace ->
                         new WatchContext(
                                 group.watches(),
                                 keyspace,
@@ -63,9 +66,9 @@ public final class WatchService implements BindableService {
                                 headers::at,
                                 fence(group, keyspace, gate),
                                 history.of(keyspace),
-                                memory.of(keyspace),
-                                watchers.of(keyspace),
-                                watchLimits.apply(keyspace)));
+                                memory.of(keyspace, ClientId.current()),
+                                watchers.of(keyspace).of(ClientId.current()),
+                                watchLimits.apply(keyspace));
     }
 
     /// Returns the read barrier for watch creation. A watch with a start revision is served
@@ -126,7 +129,7 @@ public final class WatchService implements BindableService {
         WatchStream stream =
                 WatchStream.open(
                         (ServerCallStreamObserver<WatchFrame>) responses,
-                        contexts.of(Tenant.current().keyspace()),
+                        contexts.apply(Tenant.current().keyspace()),
                         packs,
                         control,
                         access(Tenant.current().keyspace()),

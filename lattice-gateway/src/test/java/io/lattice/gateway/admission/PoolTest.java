@@ -36,6 +36,59 @@ class PoolTest {
         assertThat(takeAll(pool(Map.of("limits.leases_max", limit), "a").of(1))).isEqualTo(limit);
     }
 
+    private static Share client(Pool pool, int keyspace, int number) {
+        return pool.of(keyspace).of(new ClientId("client" + number, "host"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 10, 1000})
+    void aLoneClientGetsTheLimitAndAnotherIsStillServed(long limit) {
+        Pool pool = pool(Map.of("limits.leases_max", limit), "a");
+        Share busy = client(pool, 1, 1);
+
+        assertThat(takeAll(busy)).isEqualTo(limit);
+        boolean served = client(pool, 1, 2).tryTake(1);
+
+        assertThat(served).isEqualTo(limit > 1);
+        assertThat(busy.tryTake(1)).isFalse();
+    }
+
+    @Test
+    void severalBusyClientsStopAtEqualAmountsAndLeaveRoomWithinTheReserve() {
+        Pool pool = pool(Map.of("limits.leases_max", 8000L), "a");
+        List<Share> busy = IntStream.range(0, 10).mapToObj(i -> client(pool, 1, i)).toList();
+
+        for (int turn = 0; turn < 1000; turn++) {
+            busy.forEach(share -> share.tryTake(1));
+        }
+
+        assertThat(busy).allMatch(share -> share.usedByClient() / 10 == 87);
+        assertThat(takeAll(client(pool, 1, 10))).isGreaterThan(150);
+        List<Share> further = IntStream.range(11, 100).mapToObj(i -> client(pool, 1, i)).toList();
+        further.forEach(PoolTest::takeAll);
+        assertThat(pool.of(1).used()).isLessThanOrEqualTo(9000);
+    }
+
+    @Test
+    void theClientsOfOneTenantLeaveTheOtherTenantItsReserve() {
+        Pool pool = pool(Map.of("limits.leases_max", 1000L), "a", "b");
+        Share busy = client(pool, 1, 1);
+
+        assertThat(takeAll(busy)).isEqualTo(750);
+        assertThat(takeAll(client(pool, 1, 2))).isEqualTo(49);
+        assertThat(takeAll(client(pool, 2, 1))).isEqualTo(250);
+    }
+
+    @Test
+    void aClientThatHoldsNothingIsForgotten() {
+        Pool pool = pool(Map.of("limits.leases_max", 100L), "a");
+        WeakReference<Share> idle = new WeakReference<>(client(pool, 1, 1));
+
+        System.gc();
+
+        assertThat(idle.get()).isNull();
+    }
+
     @Test
     void eachTenantKeepsItsReserveAndTheSharedHalfGoesToTheFirst() {
         Pool pool = pool(Map.of("limits.leases_max", 100L), "a", "b");

@@ -3,13 +3,14 @@ package io.lattice.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Attributes;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.admission.Tenants;
 import org.junit.jupiter.api.Test;
 
-/// How tenants share the memory for requests.
+/// How tenants and their clients share the memory for requests.
 final class RequestSharesTest {
     private final Tenant tenant =
             new Tenants(RoutingEpochTest.manifest(1), "default").defaultTenant();
@@ -35,6 +36,20 @@ final class RequestSharesTest {
         assertThat(RequestMemory.claim(connection, "other").resize(100_000)).isNull();
         large.release();
         assertThat(RequestMemory.claim(connection, null).resize(100_000)).isNull();
+    }
+
+    @Test
+    void aClientLeavesMemoryForTheOtherClientsOfItsTenant() {
+        Attributes calm =
+                connection.toBuilder()
+                        .set(TenantAdmission.CLIENT_OF, () -> new ClientId("calm", "host"))
+                        .build();
+
+        assertThat(RequestMemory.claim(connection, null).resize(2_000_000)).isNull();
+
+        assertThat(RequestMemory.claim(connection, null).resize(100_000)).isNotNull();
+        assertThat(RequestMemory.claim(calm, null).resize(100_000)).isNull();
+        assertThat(RequestMemory.claim(calm, null).resize(150_000)).isNotNull();
     }
 
     @Test

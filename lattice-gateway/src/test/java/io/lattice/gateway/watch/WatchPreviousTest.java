@@ -3,6 +3,7 @@ package io.lattice.gateway.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.TestPools;
 import io.lattice.gateway.rpc.ResponseMemory;
@@ -80,7 +81,8 @@ class WatchPreviousTest {
                         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
                         (now, ready, failed) -> ready.accept(Long.MAX_VALUE),
                         Runnable::run,
-                        new ResponseMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20)).of(1),
+                        new ResponseMemory(TestPools.of(Limit.RESPONSE_BYTES, 64 << 20))
+                                .of(1, ClientId.NODE),
                         TestPools.of(Limit.WATCHERS, 1_000).of(1),
                         new WatchContext.Limits(
                                 1 << 20, 10, Duration.ofHours(1), () -> Duration.ofHours(1)));

@@ -3,6 +3,7 @@ package io.lattice.gateway.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.TestPools;
@@ -91,7 +92,7 @@ class WatchStreamTest {
                         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
                         (now, ready, failed) -> fence.add(ready),
                         Runnable::run,
-                        memory.of(KEYSPACE),
+                        memory.of(KEYSPACE, ClientId.NODE),
                         watchers,
                         new WatchContext.Limits(
                                 1 << 20,
@@ -302,7 +303,8 @@ class WatchStreamTest {
             open(1);
             send(1, create(0));
             passFences();
-            ResponseMemory.Claim others = memory.of(KEYSPACE).note(150_000, () -> {});
+            ResponseMemory.Claim others =
+                    memory.of(KEYSPACE, ClientId.NODE).note(150_000, () -> {});
             ByteString large = ByteString.copyFrom(new byte[100_000]);
             apply(
                     store,
@@ -338,7 +340,8 @@ class WatchStreamTest {
             send(1, withPrevious.build());
             passFences();
             assertCreated(1);
-            ResponseMemory.Claim others = memory.of(KEYSPACE).note(150_000, () -> {});
+            ResponseMemory.Claim others =
+                    memory.of(KEYSPACE, ClientId.NODE).note(150_000, () -> {});
             apply(store, 4, put());
             assertCreated(1);
 
@@ -360,7 +363,8 @@ class WatchStreamTest {
                         reads.incrementAndGet();
                         return store.view();
                     };
-            ResponseMemory.Claim others = memory.of(KEYSPACE).note(memory.bytesMax(), () -> {});
+            ResponseMemory.Claim others =
+                    memory.of(KEYSPACE, ClientId.NODE).note(memory.bytesMax(), () -> {});
             open(1);
             send(1, create(1));
             passFences();
@@ -373,7 +377,7 @@ class WatchStreamTest {
                     .until(() ->
                             received().stream()
                                     .anyMatch(response -> response.getEventsCount() > 0));
-            assertThat(onLoop(() -> memory.of(KEYSPACE).exceeds(0))).isFalse();
+            assertThat(onLoop(() -> memory.of(KEYSPACE, ClientId.NODE).exceeds(0))).isFalse();
         }
     }
 

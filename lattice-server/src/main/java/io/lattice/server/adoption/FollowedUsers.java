@@ -13,6 +13,7 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.auth.Credentials;
 import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.rpc.CallLoop;
+import io.lattice.gateway.rpc.CallPlace;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.proto.etcdserverpb.AuthenticateRequest;
@@ -85,6 +86,7 @@ public final class FollowedUsers implements ServerInterceptor {
         private final Keyspace atStart;
         private final Context context = Context.current();
         private final Executor loop = CallLoop.current();
+        private final CallPlace place = CallPlace.current();
         private final Caller caller = Credentials.current();
         private final ArrayDeque<Runnable> held = new ArrayDeque<>(0);
         private final AtomicBoolean waiting;
@@ -118,6 +120,7 @@ public final class FollowedUsers implements ServerInterceptor {
                 return;
             }
             waiting.set(true);
+            place.hold();
             relay.confirmUsers(
                     now.id(),
                     users,
@@ -140,6 +143,7 @@ public final class FollowedUsers implements ServerInterceptor {
             CallLoop.later(
                     loop,
                     context.wrap(() -> {
+                        place.release();
                         if (!over) {
                             task.run();
                         }

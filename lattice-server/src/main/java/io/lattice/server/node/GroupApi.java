@@ -36,6 +36,7 @@ import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.RequireLeader;
 import io.lattice.gateway.rpc.ResponseMemory;
+import io.lattice.gateway.rpc.ServiceHold;
 import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.watch.WatchContext;
 import io.lattice.gateway.watch.WatchService;
@@ -166,9 +167,12 @@ final class GroupApi {
                         authentication.gate(),
                         fence,
                         new FollowedUsers(raft, relay));
+        ServerInterceptor hold = new ServiceHold();
         List<ServerInterceptor> beforeData =
-                List.of(arriving, followed, corruptMember, new SpaceGate(space));
-        return Stream.concat(dataServices().map(behind(beforeData)), clusterServices(space))
+                List.of(arriving, followed, corruptMember, new SpaceGate(space), hold);
+        return Stream.concat(
+                        dataServices().map(behind(beforeData)),
+                        clusterServices(space).map(behind(List.of(hold))))
                 .map(behind(beforeAll))
                 .toList();
     }

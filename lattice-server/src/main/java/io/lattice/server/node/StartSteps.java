@@ -8,6 +8,7 @@ import io.lattice.gateway.auth.Passwords;
 import io.lattice.gateway.http.ClientPort;
 import io.lattice.gateway.kv.ActiveReads;
 import io.lattice.gateway.routing.RelayService;
+import io.lattice.gateway.rpc.CallPlaces;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.security.NodeTls;
 import io.lattice.gateway.security.PortTls;
@@ -81,6 +82,7 @@ final class StartSteps {
         sockets.bind(config.grpc());
         ClientApi clients = new ClientApi(node, groups, telemetry, clientTls);
         ClientPort clientPort = clients.serve(sockets.bound(), files);
+        relay.countRequestsIn(clientPort.requestMemory());
         rollback.undoBy(clientPort::close);
 
         NodeParts parts =
@@ -228,7 +230,11 @@ final class StartSteps {
     /// Serves the calls that other nodes relay for their clients.
     private RelayService serveRelay(NodeContext node, RaftHost raft, HostedGroups groups) {
         RelayService relay =
-                new RelayService(node.tenants(), groups::methods, node.access()::isDecidable);
+                new RelayService(
+                        node.tenants(),
+                        groups::methods,
+                        node.access()::isDecidable,
+                        new CallPlaces(node.pools(), node.reads().memory()));
         rollback.undoBy(relay::shutdown);
         raft.serve(relay.bindService(), life);
         node.threads()

@@ -38,7 +38,7 @@ final class InterceptorOrderTest {
             OF_PORT
                     + " LearnerCalls ClientApiVersion RequireLeader CopyClients AuthGate TenantFence FollowedUsers";
     private static final String OF_DATA =
-            OF_GROUP + " ArrivingTenants FollowedTenants CorruptMember SpaceGate";
+            OF_GROUP + " ArrivingTenants FollowedTenants CorruptMember SpaceGate ServiceHold";
 
     /// Calls start on an event loop.
     private static final EventExecutor LOOP = new DefaultEventExecutor();
@@ -69,9 +69,10 @@ final class InterceptorOrderTest {
                 Arguments.of("etcdserverpb.Lease/LeaseGrant", OF_DATA),
                 Arguments.of("v3lockpb.Lock/Unlock", OF_DATA + " SessionLease"),
                 Arguments.of("v3electionpb.Election/Resign", OF_DATA + " SessionLease"),
-                Arguments.of("etcdserverpb.Maintenance/Status", OF_GROUP + " DisarmGuard"),
-                Arguments.of("etcdserverpb.Cluster/MemberList", OF_GROUP),
-                Arguments.of("etcdserverpb.Auth/AuthStatus", OF_GROUP));
+                Arguments.of(
+                        "etcdserverpb.Maintenance/Status", OF_GROUP + " ServiceHold DisarmGuard"),
+                Arguments.of("etcdserverpb.Cluster/MemberList", OF_GROUP + " ServiceHold"),
+                Arguments.of("etcdserverpb.Auth/AuthStatus", OF_GROUP + " ServiceHold"));
     }
 
     @ParameterizedTest(name = "{0}")
