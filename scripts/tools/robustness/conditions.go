@@ -33,6 +33,8 @@ const (
 	dialFaults     = "dial-faults"
 	agedLogs       = "aged-logs"
 	manyProcessors = "many-processors"
+	// withFlood is not drawn: every cluster with a workload has it, unless the options leave it out.
+	withFlood = "flood"
 	// withOperator replaces the workload and the faults, so it excludes all other conditions.
 	withOperator = "operator"
 )
@@ -102,7 +104,7 @@ type conditions struct {
 // conditionNames returns the conditions that a server can have.
 func conditionNames(server cluster.Server) []string {
 	_, etcd := server.(cluster.Etcd)
-	var names []string
+	names := []string{withFlood}
 	for _, kind := range slices.Concat(conditionKinds, furtherKinds) {
 		if kind.etcd || !etcd {
 			names = append(names, kind.name)
@@ -151,6 +153,9 @@ func drawNames(s settings, random *rand.Rand, kinds []conditionKind) []string {
 
 func newConditions(s settings, random, further *rand.Rand) conditions {
 	c := conditions{names: slices.Concat(drawNames(s, random, conditionKinds), drawNames(s, further, furtherKinds))}
+	if slices.Contains(s.with, withFlood) || !slices.Contains(s.without, withFlood) {
+		c.names = append(c.names, withFlood)
+	}
 	if c.has(resizing) {
 		c.drop(s, users, moves)
 	}

@@ -65,6 +65,16 @@ func TestOptionsDecideTheConditions(t *testing.T) {
 	}
 }
 
+func TestEveryClusterWithAWorkloadIsFloodedAndKeepsItsOtherConditions(t *testing.T) {
+	flooded, calm := clustersOf(t, parsed(t, "--without operator")), clustersOf(t, parsed(t, "--without operator,flood"))
+
+	for i, c := range flooded {
+		if !slices.Equal(c.names, append(calm[i].names, withFlood)) {
+			t.Fatalf("a cluster has %v with the flood, and %v without it", c, calm[i])
+		}
+	}
+}
+
 func TestANamedFaultGetsClustersThatAllowIt(t *testing.T) {
 	for _, c := range clustersOf(t, parsed(t, "--faults exchange")) {
 		if c.has(resizing) || c.has(groups) || c.has(moves) || !slices.Equal(c.faults, []string{"exchange"}) {

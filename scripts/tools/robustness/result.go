@@ -38,6 +38,8 @@ type result struct {
 	// moves is nil if the tenants stay in their groups.
 	moves  *move.Count
 	abuses []string
+	// flood is nil if no client floods the cluster.
+	flood *workload.Flood
 	// switching and adoption are nil unless a tenant switches from an etcd.
 	switching *adoption.Plan
 	adoption  *adoption.Adoption
@@ -121,6 +123,9 @@ func (r *result) faults() []string {
 	}
 	if len(r.abuses) > 0 {
 		faults = append(faults, "abuses "+strings.Join(r.abuses, ", "))
+	}
+	if r.flood != nil {
+		faults = append(faults, r.flood.String())
 	}
 	for _, planned := range r.plan {
 		faults = append(faults, planned.String())

@@ -212,7 +212,7 @@ func (r *round) load(ctx context.Context) error {
 }
 
 // disturb plays the faults and the membership change or the moves, and waits until the cluster takes writes
-// again. Stalls and abuses go on until then. It returns the end of the faults and of the membership change.
+// again. Stalls, abuses and the flood end then at the latest. It returns the end of the faults and of the membership change.
 func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 	began := time.Now()
 	ctx, cancel := context.WithCancel(ctx)
@@ -226,6 +226,17 @@ func (r *round) disturb(ctx context.Context) (healed time.Time, err error) {
 			if breach := stop(); breach != nil {
 				r.broke("a tenant stays within its limits", breach)
 			}
+		}()
+	}
+	if r.conditions.has(withFlood) {
+		r.flood = workload.DrawFlood(r.random(13), r.staying)
+		flood := startTask(func() error {
+			r.flood.Run(ctx, r.accounts[0].tenant, r.accounts[0].from)
+			return nil
+		})
+		defer func() {
+			cancel()
+			<-flood.ended
 		}()
 	}
 	cues := move.NewCues()

@@ -16,6 +16,9 @@ import (
 // Clients is the place of all clients; nodes count from 0.
 const Clients = -1
 
+// secondClientHost is the last byte of the clients' second address. No wire has that many nodes.
+const secondClientHost = 250
+
 // DialFailure says how connections fail. Of two failures, the greater one wins.
 type DialFailure int
 
@@ -87,8 +90,8 @@ func New(nodes int) (*Wire, error) {
 		var err error
 		if i < nodes {
 			e.namespace, err = newNamespace(open)
-		} else {
-			err = open()
+		} else if err = open(); err == nil {
+			err = configure(fmt.Sprintf("wire%d:1", i), w.SecondClientAddress())
 		}
 		if err != nil {
 			return nil, err
@@ -106,6 +109,11 @@ func (w *Wire) Address(node int) string { return w.ends[node].address.String() }
 
 // ClientAddress is the address at which nodes reach the clients' side.
 func (w *Wire) ClientAddress() string { return w.Address(len(w.ends) - 1) }
+
+// SecondClientAddress is another address of the clients' side. A client has it only if it binds to it.
+func (w *Wire) SecondClientAddress() netip.Addr {
+	return netip.AddrFrom4([4]byte{10, 35, 0, secondClientHost})
+}
 
 // BetweenNodes returns the links from each node to each other one.
 func (w *Wire) BetweenNodes() []Link {
@@ -137,10 +145,16 @@ func (w *Wire) carry(from int) {
 			return
 		}
 		// Of IPv4 packets, bytes 16 to 19 are the destination. Others are the kernel's own.
-		if length < 20 || packet[0]>>4 != 4 || int(packet[19]) > len(w.ends) || packet[19] == 0 {
+		if length < 20 || packet[0]>>4 != 4 {
 			continue
 		}
 		to := int(packet[19]) - 1
+		if packet[19] == secondClientHost {
+			to = len(w.ends) - 1
+		}
+		if to < 0 || to >= len(w.ends) {
+			continue
+		}
 		target := w.ends[to].device
 		condition := source.conditions[to].Load()
 		switch {
