@@ -51,9 +51,9 @@ final class CertIssueCommand extends CertificateCommand {
                 folder.issueClient(name, life),
                 folder.client(name),
                 administers
-                        ? "To make it an administrator's, run this command with your own certificate. List every administrator who is to remain:\n  lattice cluster close --admin YOUR-NAME,"
-                                + name
-                        : "To give it access to the default tenant, run:\n  lattice tenant set default --add-identity "
-                                + name);
+                        ? "To make it an administrator's, run `lattice cluster close` with your own certificate. Give --admin %s, and one --admin for each administrator who is to remain. `lattice cluster access` lists them."
+                                .formatted(name)
+                        : "To give it a tenant of its own, run:\n  lattice tenant create TENANT --identity %1$s\nTo let it use all keys of the default tenant instead, run:\n  lattice tenant set default --add-identity %1$s"
+                                .formatted(name));
     }
 }

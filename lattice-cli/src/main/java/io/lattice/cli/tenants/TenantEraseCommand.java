@@ -160,7 +160,7 @@ final class TenantEraseCommand extends AdminCommand {
         // The cluster checks this too, but nobody should be asked about a tenant in use.
         if (found.hasDocument() && (!document.hasActive() || document.getActive())) {
             throw new IOException(
-                    "cannot erase tenant %1$s, because it is not suspended. Run `lattice tenant suspend %1$s` first."
+                    "cannot erase tenant %1$s, because it is not suspended. Run `lattice tenant suspend %1$s` first. The default tenant can be neither suspended nor erased."
                             .formatted(tenant));
         }
         if (found.hasDocument() || found.getCopiesCount() > 0) {

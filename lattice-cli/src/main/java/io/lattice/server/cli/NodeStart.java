@@ -75,6 +75,7 @@ final class NodeStart {
     static int run(
             LatticeConfig config, List<String> notices, boolean forceNewCluster, NodeRunner runner)
             throws InterruptedException, IOException {
+        DataOwner.require(config);
         startLog(runner.process(), config, LogForm.LATTICE, notices);
         NewCluster.beforeStart(
                 config, forceNewCluster ? new NewCluster.Options(BumpOptions.MARGIN, false) : null);

@@ -47,7 +47,7 @@ check() {
 if [ -f $etc/tls/server.crt ]; then
     present=$(value node_id $etc/lattice.toml)
     [ "$present" = "$node" ] ||
-        fail "this folder is for the node $node, but $etc/lattice.toml has the node_id \"$present\". Nothing was changed."
+        fail "this folder is for the node $node, but $etc/lattice.toml has the node_id \"$present\". Nothing was changed. If $present was installed on this host by mistake, stop it, and move $etc/tls and the contents of /var/lib/lattice aside."
     certificates $etc/tls/ca.crt | grep -qFx "$(certificates tls/ca.crt)" ||
         fail "this folder has another CA than $etc/tls, so the other nodes would refuse its certificate. Nothing was changed. Renew certificates with \`lattice cert renew\`, in the directory from which the node was installed. To set this host up for a new cluster, stop the node, and move $etc/tls and the contents of /var/lib/lattice aside."
     if [ "$(value name lattice.toml)" != "$(value name $etc/lattice.toml)" ]; then

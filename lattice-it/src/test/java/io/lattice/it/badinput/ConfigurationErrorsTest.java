@@ -2,6 +2,7 @@ package io.lattice.it.badinput;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.it.Needs;
 import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.Ports;
 import io.lattice.it.cluster.Tools;
@@ -96,6 +97,26 @@ class ConfigurationErrorsTest {
         String error = refusal(configuration("", "", ""));
 
         assertThat(error).contains("listeners.grpc").contains("insecure");
+    }
+
+    @Test
+    @Tag(Needs.ROOT)
+    void rootDoesNotStartOnTheDataOfAnotherUser() throws IOException {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Path identity = Files.createFile(data.resolve("IDENTITY"));
+        Files.setAttribute(identity, "unix:uid", 12345);
+        Path file =
+                Files.writeString(
+                        directory.resolve("lattice.toml"),
+                        configuration("insecure = true", "", ""));
+        List<String> command = new ArrayList<>(Tools.lattice());
+        command.addAll(List.of("start", "--config", file.toString()));
+
+        Command.Result result = Command.run(Duration.ofSeconds(30), command);
+
+        assertThat(result.exit()).isOne();
+        assertThat(result.err()).contains("cannot start as root", "belongs to the user 12345");
+        assertThat(data.toFile().list()).containsExactly("IDENTITY");
     }
 
     @Test

@@ -150,7 +150,7 @@ public record LoneCluster(
         });
         if (lost.isEmpty() || !leaderless.isEmpty()) {
             throw new DirectoryException(
-                    "cannot use --force-new-cluster while other members are running with the cluster's data: %s. Start without the option, or first stop those members and move their directories aside."
+                    "cannot force a new cluster while other members are running with the cluster's data: %s. Start this node normally, without `lattice force` or --force-new-cluster, or first stop those members and move their directories aside."
                             .formatted(lost.isEmpty() ? all : leaderless));
         }
         return lost;

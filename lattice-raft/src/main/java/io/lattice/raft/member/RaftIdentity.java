@@ -123,7 +123,7 @@ public final class RaftIdentity implements AutoCloseable {
         String node = RaftId.parse(stored.getProperty(RAFT_ID, "")).node();
         if (!node.equals(settings.nodeId())) {
             throw new DirectoryException(
-                    "%s belongs to node %s, but this is node %s. Correct cluster.node_id, or use this node's own directory."
+                    "%s belongs to node %s, but this is node %s. Correct cluster.node_id (--name under bin/etcd), or use this node's own directory."
                             .formatted(directory, node, settings.nodeId()));
         }
         String cluster = settings.clusterId().toString();

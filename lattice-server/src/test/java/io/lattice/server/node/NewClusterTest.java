@@ -68,7 +68,7 @@ class NewClusterTest {
             assertThatThrownBy(() -> NewCluster.beforeStart(config(1), NewCluster.Options.AS_ETCD))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining(
-                            "--force-new-cluster while other members are running with the cluster's data: [n2]");
+                            "force a new cluster while other members are running with the cluster's data: [n2]");
         } finally {
             other.stop();
         }

@@ -243,11 +243,10 @@ final class BackupRestoreCommand implements Callable<Integer> {
             throw misused(
                     "--if-cluster-lost needs --config with cluster.peers and cluster.initial_state = \"managed\"");
         }
-        Path own = node.paths().dataDir().toAbsolutePath().normalize();
-        if (!own.equals(directory.toAbsolutePath().normalize())) {
+        if (!isDataDirectory(directory, node)) {
             throw misused(
                     "--data-dir %s differs from paths.data_dir in the node's configuration, which is %s. With --if-cluster-lost, both must name the same directory."
-                            .formatted(directory, own));
+                            .formatted(directory, node.paths().dataDir()));
         }
         if (RestoreClaim.hasData(directory) || RestoreClaim.hasData(node.paths().walDir())) {
             return List.of("nothing was restored, because this node already has data");
@@ -259,6 +258,14 @@ final class BackupRestoreCommand implements Callable<Integer> {
         }
         RestoreClaim.discardUnfinished(directory);
         return List.of("nothing was restored, because the cluster is running");
+    }
+
+    private static boolean isDataDirectory(Path directory, LatticeConfig node) {
+        return node.paths()
+                .dataDir()
+                .toAbsolutePath()
+                .normalize()
+                .equals(directory.toAbsolutePath().normalize());
     }
 
     private List<String> toDirectory(Path directory, RestoreTarget target, Progress progress)
@@ -279,6 +286,12 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     new DirectoryRestore(archive, choice, target, progress)
                             .into(directory, raising);
             claim.finish();
+            LatticeConfig node = source.node(environment);
+            if (node != null && !isDataDirectory(directory, node)) {
+                progress.warn(
+                        "the data is restored to %s, but the node of --config looks for it in paths.data_dir, which is %s"
+                                .formatted(directory, node.paths().dataDir()));
+            }
             return report;
         }
     }
