@@ -2,9 +2,12 @@ package io.lattice.cli.inspect;
 
 import io.grpc.Status;
 import io.lattice.cli.client.EtcdException;
+import io.lattice.cli.terminal.RestrictionText;
+import io.lattice.cli.terminal.ShellText;
 import io.lattice.cli.terminal.Table;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.proto.admin.RestrictionStatus;
 import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
@@ -66,6 +69,7 @@ final class Findings {
         if (!split) {
             new LinkFindings(view, found.findings).check(answers);
         }
+        found.checkRestrictedClients(reports);
         found.checkVersions(reports);
         found.checkHeldLevels(reports);
         return found.findings.sorted();
@@ -370,6 +374,18 @@ final class Findings {
                                         .formatted(node));
                     }
                 });
+    }
+
+    private void checkRestrictedClients(List<NodeReport> reports) {
+        Map<String, RestrictionStatus> byClient = new TreeMap<>();
+        reports.stream()
+                .flatMap(report -> report.getRestrictedClientsList().stream())
+                .forEach(restriction -> byClient.putIfAbsent(restriction.getClient(), restriction));
+        byClient.forEach((client, restriction) ->
+                findings.warning(
+                        "Client \"%s\" is %s.".formatted(client, RestrictionText.of(restriction)),
+                        "To end that sooner, run `lattice client lift %s`."
+                                .formatted(ShellText.quote(client))));
     }
 
     private void checkHeldLevels(List<NodeReport> reports) {

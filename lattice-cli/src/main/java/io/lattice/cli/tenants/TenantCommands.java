@@ -41,6 +41,12 @@ public final class TenantCommands {
                         new ClusterOpenCommand(environment),
                         new ClusterAccessCommand(environment)),
                 Subcommand.of(
+                        new ClientParent(),
+                        new ClientLimitCommand(environment),
+                        new ClientBlockCommand(environment),
+                        new ClientListCommand(environment),
+                        new ClientLiftCommand(environment)),
+                Subcommand.of(
                         new NodeParent(),
                         new NodeAddCommand(environment),
                         new NodeListCommand(environment),
@@ -69,6 +75,12 @@ public final class TenantCommands {
             description = "Control who may use the cluster.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class ClusterParent extends ParentCommand {}
+
+    @Command(
+            name = "client",
+            description = "Limit or block a single client for a time.",
+            synopsisSubcommandLabel = "COMMAND")
+    private static final class ClientParent extends ParentCommand {}
 
     @Command(
             name = "node",

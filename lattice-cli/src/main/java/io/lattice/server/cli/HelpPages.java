@@ -53,8 +53,8 @@ final class HelpPages {
                     new Group("Run a node", "start init cert config resize enable-auth"),
                     new Group("Inspect a cluster", "status top du history console"),
                     new Group(
-                            "Manage tenants, nodes and groups",
-                            "tenant cluster node group balance catalog cp"),
+                            "Manage tenants, clients, nodes and groups",
+                            "tenant client cluster node group balance catalog cp"),
                     new Group(
                             "Back up and recover",
                             "recover force backup undo snapshot keyring encryption"),

@@ -7,6 +7,7 @@ import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.LeaseTtl;
 import io.lattice.proto.manifest.Quotas;
 import io.lattice.proto.manifest.Replica;
+import io.lattice.proto.manifest.RestrictedClient;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -41,8 +42,15 @@ final class DocumentOrder {
     }
 
     static AccessDocument of(AccessDocument document) {
-        return AccessDocument.newBuilder()
-                .addAllAdministrators(new TreeSet<>(document.getAdministratorsList()))
+        AccessDocument.Builder ordered = AccessDocument.newBuilder();
+        if (document.hasRestrictions()) {
+            ordered.getRestrictionsBuilder()
+                    .addAllClients(
+                            document.getRestrictions().getClientsList().stream()
+                                    .sorted(Comparator.comparing(RestrictedClient::getClient))
+                                    .toList());
+        }
+        return ordered.addAllAdministrators(new TreeSet<>(document.getAdministratorsList()))
                 .addAllRevoked(new LinkedHashSet<>(document.getRevokedList()))
                 .addAllShared(
                         document.getSharedList().stream()

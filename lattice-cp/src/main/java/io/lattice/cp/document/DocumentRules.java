@@ -10,6 +10,7 @@ import io.lattice.proto.manifest.LeaseTtl;
 import io.lattice.proto.manifest.NodeDocument;
 import io.lattice.proto.manifest.Quotas;
 import io.lattice.proto.manifest.Replica;
+import io.lattice.proto.manifest.RestrictedClient;
 import io.lattice.proto.manifest.TenantDocument;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,6 +32,10 @@ final class DocumentRules {
     private static final long REVISIONS_MAX = 1L << 50;
     private static final long IDLE_MS_MIN = 1_000;
     private static final long IDLE_MS_MAX = 86_400_000;
+    private static final int RESTRICTIONS_MAX = 100;
+
+    /// The end of the year 9999.
+    private static final long SECOND_MAX = 253_402_300_799L;
 
     private final List<Problem> problems = new ArrayList<>();
     private final SortedMap<String, TenantDocument> tenants;
@@ -94,6 +99,7 @@ final class DocumentRules {
                 add(key, "shared", Problem.quote(listing.getIdentity()) + " is listed twice");
             }
         }
+        restrictions(key, access.getRestrictions().getClientsList());
         int bytes = Revocations.bytes(access);
         if (bytes > Revocations.BYTES_MAX) {
             add(
@@ -101,6 +107,37 @@ final class DocumentRules {
                     "",
                     "the document has %d bytes, which exceeds the limit of %d. Run `lattice cluster close`, after which the oldest revocations are dropped to make room."
                             .formatted(bytes, Revocations.BYTES_MAX));
+        }
+    }
+
+    private void restrictions(String key, List<RestrictedClient> restrictions) {
+        if (restrictions.size() > RESTRICTIONS_MAX) {
+            add(
+                    key,
+                    "restrictions",
+                    "at most %d clients can be limited or blocked at a time. Make room with `lattice client lift`."
+                            .formatted(RESTRICTIONS_MAX));
+        }
+        Set<String> clients = new HashSet<>();
+        for (RestrictedClient restriction : restrictions) {
+            long requests = restriction.getRequestsPerSecond();
+            long bytes = restriction.getBytesPerSecond();
+            String client = Problem.quote(restriction.getClient());
+            shape(key, "restrictions.clients.client", restriction.getClient(), Shape.CLIENT);
+            range(key, "restrictions.clients.requestsPerSecond", requests, 0, RATE_MAX);
+            range(key, "restrictions.clients.bytesPerSecond", bytes, 0, RATE_MAX);
+            range(
+                    key,
+                    "restrictions.clients.untilSecond",
+                    restriction.getUntilSecond(),
+                    1,
+                    SECOND_MAX);
+            if (restriction.getBlocked() == (requests != 0 || bytes != 0)) {
+                add(key, "restrictions", client + " needs either a block or a rate above 0");
+            }
+            if (!clients.add(restriction.getClient())) {
+                add(key, "restrictions", client + " is listed twice");
+            }
         }
     }
 

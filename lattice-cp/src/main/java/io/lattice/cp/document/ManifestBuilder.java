@@ -45,7 +45,8 @@ final class ManifestBuilder {
                 new AccessRules(
                         Set.copyOf(access.getAdministratorsList()),
                         Set.copyOf(access.getRevokedList()),
-                        Revocations.firstTenants(access));
+                        Revocations.firstTenants(access),
+                        access.getRestrictions().getClientsList());
         return new Manifest(tenants, groups, nodes, rules, digest);
     }
 

@@ -104,7 +104,7 @@ public final class ManifestFiles {
 
     /// Overlays the files' documents on the existing ones, replacing those with the same key, and
     /// validates the result. The revocations stay, and so do the administrators unless the files
-    /// have an access document.
+    /// have an access document, and the restrictions of clients unless it has that field.
     ///
     /// @param before the control plane's contents, which may be invalid because the files may
     ///     repair them
@@ -126,6 +126,12 @@ public final class ManifestFiles {
         }
         DocumentDraft earlier = ManifestDocuments.readable(before);
         DocumentDraft edited = documents.draft();
+        if (earlier.access().hasRestrictions() && !edited.access().hasRestrictions()) {
+            edited.setAccess(
+                    edited.access().toBuilder()
+                            .setRestrictions(earlier.access().getRestrictions())
+                            .build());
+        }
         // Otherwise an older node may follow these documents, and the nodes keep the record
         // themselves.
         if (earlier.needsIdentities() || edited.needsIdentities()) {

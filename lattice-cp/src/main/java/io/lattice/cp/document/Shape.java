@@ -18,6 +18,14 @@ record Shape(Predicate<String> accepts, String expected) {
             new Shape(
                     matching("\\S(.{0,253}\\S)?"),
                     "1 to 255 characters, with no white space at the start or the end");
+
+    /// A name has at most 64 characters, and the escape of an invisible one takes six.
+    static final Shape CLIENT =
+            new Shape(
+                    matching(
+                            "([^\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]{1,384} at )?(unix|\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]{2,45}(%[\\w.-]{1,32})?])"),
+                    "a client as `lattice top --by client` prints it, such as \"web at 10.0.0.7\" or \"10.0.0.7\"");
+
     static final Shape SERVER_NAME =
             new Shape(
                     matching("[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?"), "a host name in lower case");

@@ -165,6 +165,24 @@ class ManifestChangesTest {
     }
 
     @Test
+    void filesKeepTheRestrictionsOfClientsUnlessTheyHaveThatField() {
+        String blocked =
+                """
+                {"restrictions": {"clients": [{"client": "unix", "blocked": true, "untilSecond": 1}]}}
+                """;
+        Map<String, ByteString> before = Documents.values("groups/g1", G1, "access", blocked);
+        ManifestFiles closing = new ManifestFiles();
+        closing.add("f", "{\"access\": {\"administrators\": [\"operator\"]}}");
+        ManifestFiles lifting = new ManifestFiles();
+        lifting.add("f", "{\"access\": {\"restrictions\": {}}}");
+
+        assertThat(good(closing.over(before, false)).access().getRestrictions().getClientsList())
+                .hasSize(1);
+        assertThat(good(lifting.over(before, false)).canonical())
+                .containsEntry(ManifestDocuments.ACCESS, "{\"restrictions\":{}}");
+    }
+
+    @Test
     void pruningTakesAwayWhatTheFilesDoNotHave() {
         Map<String, ByteString> before =
                 Documents.values("groups/g1", G1, "tenants/a", tenant(1), "other", "?");

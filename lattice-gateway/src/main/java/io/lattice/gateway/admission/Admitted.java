@@ -2,12 +2,15 @@ package io.lattice.gateway.admission;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.lattice.gateway.methods.MethodTrait;
+import io.lattice.gateway.wire.AuthToken;
 import io.lattice.proto.peer.RelayedAdmission;
 import io.lattice.proto.peer.RelayedClient;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +31,20 @@ public final class Admitted {
     /// Is set once, before another thread sees the call.
     private ClientId id;
 
+    /// The client whose limit or block applies. It is null while the user of the call's token is
+    /// unknown, because this node lags behind the login or is no member of the tenant's group.
+    private volatile @Nullable ClientId caller;
+
+    private final Supplier<Tenants> tenants;
+
     private Admitted(
-            Connection connection, Tenant tenant, String method, boolean maintenance, Tenants now) {
+            Connection connection,
+            Tenant tenant,
+            String method,
+            boolean maintenance,
+            Tenants now,
+            Supplier<Tenants> tenants) {
+        this.tenants = tenants;
         this.connection = connection;
         this.id = connection.id();
         this.tenant = tenant;
@@ -42,8 +57,14 @@ public final class Admitted {
     }
 
     /// Assigns a call to a tenant, or returns null if the client may use none that matches.
+    ///
+    /// @param tenants supplies the tenants later in the call
     static @Nullable Admitted choose(
-            Connection connection, String method, Metadata headers, Tenants now) {
+            Connection connection,
+            String method,
+            Metadata headers,
+            Tenants now,
+            Supplier<Tenants> tenants) {
         String name = headers.get(TenantAdmission.TENANT);
         Rights rights = connection.rights(now);
         Tenant tenant = rights.choose(name);
@@ -62,7 +83,9 @@ public final class Admitted {
                 tenant = now.any();
             }
         }
-        return tenant == null ? null : new Admitted(connection, tenant, method, maintenance, now);
+        return tenant == null
+                ? null
+                : new Admitted(connection, tenant, method, maintenance, now, tenants);
     }
 
     /// Returns the grounds on which another node has admitted a call that it relays.
@@ -80,12 +103,22 @@ public final class Admitted {
                                         given.getDefaultTenantOpen()),
                                 id)
                         : new Connection(Client.INSECURE, Administration.DEFAULT, id);
-        return new Admitted(connection, tenant, call.getMethod(), given.getMaintenance(), now);
+        Admitted admitted =
+                new Admitted(
+                        connection,
+                        tenant,
+                        call.getMethod(),
+                        given.getMaintenance(),
+                        now,
+                        () -> now);
+        admitted.caller = connection.isNamed() ? id : null;
+        return admitted;
     }
 
     /// Adds these grounds to a call that is relayed.
     public void addTo(RelayedClient.Builder call) {
-        call.setClientName(id.name()).setClientHost(id.host());
+        ClientId known = Objects.requireNonNullElse(caller, id);
+        call.setClientName(known.name()).setClientHost(known.host());
         if (client().kind() == Client.Kind.CHECKED) {
             call.getAdmissionBuilder()
                     .addAllIdentities(client().identities())
@@ -112,8 +145,70 @@ public final class Admitted {
     }
 
     /// Names the client after the user of its token, unless its certificate names it.
-    void identify(Supplier<String> user) {
-        id = connection.identify(user);
+    ///
+    /// @param users returns the user of a call's token, or an empty string
+    void identify(Metadata headers, BiFunction<Tenant, Metadata, String> users) {
+        if (!connection.isNamed()) {
+            String token = AuthToken.of(headers);
+            String user = token == null ? "" : users.apply(tenant, headers);
+            if (token != null && user.isEmpty()) {
+                user = connection.notedUser(tenant, token);
+            }
+            id = connection.identify(user);
+            if (token != null && user.isEmpty()) {
+                return;
+            }
+        }
+        caller = id;
+    }
+
+    /// Returns whether the call's limit or block depends on a user that is still unknown.
+    public boolean awaitsUser() {
+        return caller == null;
+    }
+
+    /// Takes up the user that the tenant's group has found, also for the connection's further calls.
+    void noteUser(String token, String user) {
+        if (awaitsUser()) {
+            connection.noteUser(tenant, token, user);
+            caller = connection.identify(user);
+        }
+    }
+
+    /// Counts a call that has awaited its user. Closes it and returns true if that client's limit or
+    /// block refuses it.
+    ///
+    /// @param user empty if the tenant has authentication disabled
+    public boolean refuseAs(String user, ServerCall<?, ?> call) {
+        caller = new ClientId(user, id.host());
+        ClientRestriction restriction = restriction(tenants.get());
+        return restriction != null && restriction.refuse(call);
+    }
+
+    /// Returns the limit or block that applies to the call now, or null.
+    @Nullable ClientRestriction restriction(Tenants now) {
+        ClientRestrictions all = now.restrictedClients();
+        ClientId known = all.isEmpty() ? null : caller;
+        ClientRestriction found = known == null ? null : connection.restriction(known, all);
+        return found == null || ClientRestrictions.hasEnded(found.rule()) || administers(now)
+                ? null
+                : found;
+    }
+
+    /// An administrator may share its name and its host with a restricted client, and must still be
+    /// able to log in, to look at the cluster and to lift the restriction.
+    private boolean administers(Tenants now) {
+        return maintenance
+                || ((MethodTrait.REPAIRS.appliesTo(method)
+                                || MethodTrait.DIAGNOSIS.appliesTo(method)
+                                || MethodTrait.CLUSTER_WIDE.appliesTo(method))
+                        && rank(now) != Administration.Rank.CLIENT);
+    }
+
+    /// Returns the meter of the client's current restriction, or null if it has none.
+    public @Nullable TenantMeter clientMeter() {
+        ClientRestriction restriction = restriction(tenants.get());
+        return restriction == null ? null : restriction.meter();
     }
 
     public ClientId id() {
@@ -179,6 +274,10 @@ public final class Admitted {
                         ? rights.listedAdministrator()
                         : rights.permitted().containsKey(tenant.name()))) {
             return connection.denial(tenant.name(), now);
+        }
+        ClientRestriction restriction = restriction(now);
+        if (restriction != null && restriction.block() != null) {
+            return restriction.block();
         }
         Status inactive = maintenance ? null : current.refusal();
         return inactive == null

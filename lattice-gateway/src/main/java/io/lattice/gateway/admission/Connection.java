@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.lattice.cp.document.NameDistance;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Holds the client of one connection, and caches its rights until the manifest changes. Thread-safe.
@@ -21,9 +21,29 @@ final class Connection {
 
     private volatile ClientId id;
 
+    private final Consumer<ClientId> seen;
+
+    // Cached like the rights.
+    private @Nullable Restricted restricted;
+    private @Nullable Login login;
+
     private record Settled(Tenants tenants, Rights rights) {}
 
+    private record Restricted(
+            ClientRestrictions all, ClientId client, @Nullable ClientRestriction own) {}
+
+    /// The user that a tenant's group has found for a token.
+    private record Login(int keyspace, String token, String user) {}
+
     Connection(Client client, Administration rules, ClientId id) {
+        this(client, rules, id, _ -> {});
+    }
+
+    /// Creates a connection of this node's own client port.
+    ///
+    /// @param seen is told whenever the connection's client changes
+    Connection(Client client, Administration rules, ClientId id, Consumer<ClientId> seen) {
+        this.seen = seen;
         this.client = client;
         this.rules = rules;
         this.id = id;
@@ -35,20 +55,46 @@ final class Connection {
         return id;
     }
 
-    /// Returns the client of a new call.
+    /// Returns whether a certificate names the client of all calls.
+    boolean isNamed() {
+        return named;
+    }
+
+    /// Returns the client of a new call that no certificate names.
     ///
-    /// @param user supplies the user of the call's token, or an empty string
-    ClientId identify(Supplier<String> user) {
+    /// @param user the user of the call's token, or an empty string
+    ClientId identify(String user) {
         ClientId last = id;
-        if (named) {
-            return last;
-        }
-        String name = ClientId.shortened(user.get());
+        String name = ClientId.shortened(user);
         if (!name.equals(last.name())) {
             last = new ClientId(name, last.host());
             id = last;
+            seen.accept(last);
         }
         return last;
+    }
+
+    /// Remembers the user of a token that this node cannot look up.
+    void noteUser(Tenant tenant, String token, String user) {
+        login = new Login(tenant.keyspace(), token, user);
+    }
+
+    /// Returns the user that was last noted if it has this token, or else an empty string.
+    String notedUser(Tenant tenant, String token) {
+        Login last = login;
+        return last != null && last.keyspace() == tenant.keyspace() && last.token().equals(token)
+                ? last.user()
+                : "";
+    }
+
+    /// Returns the restriction of one of the connection's clients, which may have ended, or null.
+    @Nullable ClientRestriction restriction(ClientId caller, ClientRestrictions all) {
+        Restricted last = restricted;
+        if (last == null || last.all() != all || !last.client().equals(caller)) {
+            last = new Restricted(all, caller, all.of(caller));
+            restricted = last;
+        }
+        return last.own();
     }
 
     Client client() {

@@ -1,10 +1,6 @@
 package io.lattice.gateway.admission;
 
-import com.google.protobuf.Any;
-import com.google.protobuf.Duration;
 import com.google.protobuf.MessageLite;
-import com.google.rpc.QuotaFailure;
-import com.google.rpc.RetryInfo;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -17,20 +13,20 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoUtils;
+import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.methods.MethodTrait;
 import io.lattice.gateway.security.ClientName;
+import io.lattice.gateway.wire.AuthToken;
 import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.LongMessage;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.ExtendedSSLSession;
@@ -54,6 +50,9 @@ import org.jspecify.annotations.Nullable;
 /// its leases too. The byte quota counts the requests and responses of calls with a single request.
 /// Snapshot is exempt, because saving one would block the tenant's other calls for a long time. The
 /// `rpc` package throttles the messages of client streams.
+///
+/// An administrator can also limit or block a single client ([ClientRestriction]). A limit counts the
+/// same requests and bytes as a quota.
 ///
 /// Thread-safe. Runs on the event loops.
 public final class TenantAdmission extends ServerTransportFilter implements ServerInterceptor {
@@ -93,13 +92,6 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private static final Attributes.Key<Connection> CONNECTION =
             Attributes.Key.create("lattice-connection");
 
-    private static final Metadata.Key<com.google.rpc.Status> STATUS_DETAILS =
-            Metadata.Key.of(
-                    "grpc-status-details-bin",
-                    ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
-
-    private static final String TOO_MANY_REQUESTS = "etcdserver: too many requests";
-
     /// The gRPC health service, whose callers need no tenant.
     private static final String HEALTH_SERVICE = "grpc.health.v1.Health";
 
@@ -110,8 +102,15 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final Administration administration;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final MaintenanceCalls maintenance = new MaintenanceCalls();
-    private volatile BiConsumer<Tenant, ServerCall<?, ?>> overQuota = (_, _) -> {};
+    private final RecentClients recent = new RecentClients();
+    private volatile Refusals refusals = (_, _, _) -> {};
     private volatile BiFunction<Tenant, Metadata, String> users = (_, _) -> "";
+
+    /// Counts the calls that a rate quota, or a client's limit or block, refuses. It must not block.
+    @FunctionalInterface
+    public interface Refusals {
+        void count(Tenant tenant, ClientId client, ServerCall<?, ?> call);
+    }
 
     /// Which tenants a connection without TLS may use.
     public enum PlainText {
@@ -146,9 +145,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         this.anonymous = anonymous;
     }
 
-    /// Sets the callback for each call that a rate quota refuses. It must not block.
-    public void onOverQuota(BiConsumer<Tenant, ServerCall<?, ?>> callback) {
-        overQuota = callback;
+    public void countRefusalsBy(Refusals counter) {
+        refusals = counter;
     }
 
     /// Sets the function that returns the user of a call's token, or an empty string. It must not block.
@@ -163,7 +161,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                 ClientId.at(
                         Objects.requireNonNullElse(transport.get(ClientName.COMMON), ""),
                         ClientAddresses.of(transport));
-        Connection connection = new Connection(client(transport), administration, id);
+        Connection connection = new Connection(client(transport), administration, id, recent::add);
         Attributes.Builder settled =
                 transport.toBuilder()
                         .set(CONNECTION, connection)
@@ -186,8 +184,14 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     public void transportTerminated(@Nullable Attributes transport) {
         Connection connection = transport == null ? null : transport.get(CONNECTION);
         if (connection != null) {
+            recent.add(connection.id());
             connections.remove(connection);
         }
+    }
+
+    /// Returns the connected clients and some recent ones. A client may appear more than once.
+    public Stream<ClientId> knownClients() {
+        return Stream.concat(connections.stream().map(Connection::id), recent.all().stream());
     }
 
     /// Returns the connected clients that would lose their tenant if the cluster were closed with these administrators.
@@ -250,7 +254,13 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                     call, connectionOf(call).denial(headers.get(TENANT), now).asRuntimeException());
         }
         Tenant tenant = admitted.tenant();
-        admitted.identify(() -> users.apply(tenant, headers));
+        admitted.identify(headers, users);
+        // This comes first, so that the refused calls do not use up the tenant's quota.
+        ClientRestriction restriction = admitted.restriction(now);
+        if (restriction != null && restriction.refuse(call)) {
+            refusals.count(tenant, admitted.id(), call);
+            return new ServerCall.Listener<>() {};
+        }
         StatusRuntimeException outdated = epochs.refusal(tenant.name(), headers);
         if (outdated != null) {
             return refuse(call, outdated);
@@ -269,18 +279,22 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                         && !(meter.isLimited()
                                 && MethodTrait.DIAGNOSIS.appliesTo(method)
                                 && meter.admitDiagnosis());
-        boolean unary = method.getType().clientSendsOneMessage();
-        if (counts) {
-            long waitNanos = meter.admit(0);
-            if (waitNanos > 0) {
-                overQuota.accept(tenant, call);
-                return refuseOverQuota(call, tenant, waitNanos);
-            }
+        long waitNanos = counts ? meter.admit(0) : 0;
+        if (waitNanos > 0) {
+            refusals.count(tenant, admitted.id(), call);
+            overQuota(tenant).close(call, waitNanos);
+            return new ServerCall.Listener<>() {};
         }
-        boolean countsBytes =
-                counts && unary && meter.countsBytes() && !MethodTrait.FREE_BYTES.appliesTo(method);
-        ServerCall<Q, R> counted = countsBytes ? new CountedCall<>(call, meter) : call;
+        IntConsumer bytes =
+                byteCounter(
+                        method,
+                        counts ? meter : null,
+                        restriction == null ? null : restriction.meter());
+        ServerCall<Q, R> counted = bytes == null ? call : new CountedCall<>(call, bytes);
         Context context = admitted.in(tenant.in(Context.current()));
+        if (admitted.awaitsUser()) {
+            context = notingUser(context, admitted, Objects.requireNonNull(AuthToken.of(headers)));
+        }
         Context outer = context.attach();
         try {
             ServerCall.Listener<Q> service = next.startCall(counted, headers);
@@ -288,11 +302,38 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
                     service,
                     call,
                     context,
-                    countsBytes ? meter : null,
+                    bytes,
                     () -> tenants.get() == now ? null : admitted.refusal(tenants.get()));
         } finally {
             context.detach(outer);
         }
+    }
+
+    /// Returns what charges a call's bytes to its tenant and its client, or null if neither counts them.
+    private static @Nullable IntConsumer byteCounter(
+            MethodDescriptor<?, ?> method,
+            @Nullable TenantMeter tenant,
+            @Nullable TenantMeter client) {
+        IntConsumer counter = tenant != null && tenant.countsBytes() ? tenant::used : null;
+        if (client != null && client.countsBytes()) {
+            counter = counter == null ? client::used : counter.andThen(client::used);
+        }
+        return counter != null
+                        && method.getType().clientSendsOneMessage()
+                        && !MethodTrait.FREE_BYTES.appliesTo(method)
+                ? counter
+                : null;
+    }
+
+    /// Returns a context through which the tenant's group tells the call who its user is.
+    private static Context notingUser(Context context, Admitted admitted, String token) {
+        AuditLog.UserNote audit = AuditLog.userNote();
+        return AuditLog.noting(
+                context,
+                user -> {
+                    admitted.noteUser(token, user);
+                    audit.user(user);
+                });
     }
 
     /// Returns the name of the call's tenant, or null if the call has no tenant or names one that
@@ -322,9 +363,13 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return () -> admitted.refusal(tenants.get());
     }
 
-    private static @Nullable Admitted choose(ServerCall<?, ?> call, Metadata headers, Tenants now) {
+    private @Nullable Admitted choose(ServerCall<?, ?> call, Metadata headers, Tenants now) {
         return Admitted.choose(
-                connectionOf(call), call.getMethodDescriptor().getFullMethodName(), headers, now);
+                connectionOf(call),
+                call.getMethodDescriptor().getFullMethodName(),
+                headers,
+                now,
+                tenants);
     }
 
     private static Connection connectionOf(ServerCall<?, ?> call) {
@@ -339,49 +384,27 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         return new ServerCall.Listener<>() {};
     }
 
-    /// Refuses a call that exceeds the quota. Clients match etcd's exact text, so the retry delay
-    /// and the configuration keys go into the status details. No exception is created, because its
-    /// stack trace would cost more than the rest of the refusal.
-    private static <Q> ServerCall.Listener<Q> refuseOverQuota(
-            ServerCall<Q, ?> call, Tenant tenant, long waitNanos) {
-        QuotaFailure.Violation.Builder rate =
-                QuotaFailure.Violation.newBuilder()
-                        .setSubject("tenant:" + tenant.name())
-                        .setDescription(
-                                "the tenant is limited to %d requests (qps_limit) and %d bytes (bytes_limit) per second, where 0 means unlimited"
-                                        .formatted(
-                                                tenant.quota().requestsPerSecond(),
-                                                tenant.quota().bytesPerSecond()));
-        Duration delay =
-                Duration.newBuilder()
-                        .setSeconds(TimeUnit.NANOSECONDS.toSeconds(waitNanos))
-                        .setNanos((int) (waitNanos % TimeUnit.SECONDS.toNanos(1)))
-                        .build();
-        Metadata trailers = new Metadata();
-        trailers.put(
-                STATUS_DETAILS,
-                com.google.rpc.Status.newBuilder()
-                        .setCode(Status.Code.RESOURCE_EXHAUSTED.value())
-                        .setMessage(TOO_MANY_REQUESTS)
-                        .addDetails(Any.pack(RetryInfo.newBuilder().setRetryDelay(delay).build()))
-                        .addDetails(Any.pack(QuotaFailure.newBuilder().addViolations(rate).build()))
-                        .build());
-        call.close(Status.RESOURCE_EXHAUSTED.withDescription(TOO_MANY_REQUESTS), trailers);
-        return new ServerCall.Listener<>() {};
+    private static RateRefusal overQuota(Tenant tenant) {
+        return new RateRefusal(
+                "tenant:" + tenant.name(),
+                "the tenant is limited to %d requests (qps_limit) and %d bytes (bytes_limit) per second, where 0 means unlimited"
+                        .formatted(
+                                tenant.quota().requestsPerSecond(),
+                                tenant.quota().bytesPerSecond()));
     }
 
-    /// A call wrapper that charges response bytes to the tenant's quota.
+    /// A call wrapper that charges response bytes.
     private static final class CountedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-        private final TenantMeter meter;
+        private final IntConsumer bytes;
 
-        CountedCall(ServerCall<Q, R> call, TenantMeter meter) {
+        CountedCall(ServerCall<Q, R> call, IntConsumer bytes) {
             super(call);
-            this.meter = meter;
+            this.bytes = bytes;
         }
 
         @Override
         public void sendMessage(R message) {
-            meter.used(size(message));
+            bytes.accept(size(message));
             super.sendMessage(message);
         }
     }
@@ -395,32 +418,31 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         };
     }
 
-    /// A call listener that runs the service in the tenant's context and charges request bytes to
-    /// the tenant's quota.
+    /// A call listener that runs the service in the tenant's context and charges request bytes.
     private static final class Listener<Q> extends RefusableListener<Q> {
         private final ServerCall<Q, ?> call;
-        private final @Nullable TenantMeter meter;
+        private final @Nullable IntConsumer bytes;
         private final Supplier<@Nullable Status> access;
 
         /// Wraps a service's listener.
         ///
-        /// @param meter the meter to charge, or null if bytes are not counted
+        /// @param bytes charges them, or is null if they are not counted
         Listener(
                 ServerCall.Listener<Q> service,
                 ServerCall<Q, ?> call,
                 Context context,
-                @Nullable TenantMeter meter,
+                @Nullable IntConsumer bytes,
                 Supplier<@Nullable Status> access) {
             super(service, context);
             this.call = call;
-            this.meter = meter;
+            this.bytes = bytes;
             this.access = access;
         }
 
         @Override
         public void onMessage(Q message) {
-            if (meter != null) {
-                meter.used(size(message));
+            if (bytes != null) {
+                bytes.accept(size(message));
             }
             super.onMessage(message);
         }

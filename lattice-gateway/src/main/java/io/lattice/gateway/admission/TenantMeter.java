@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// Rate-limits one tenant on this node, by requests per second and by request and response bytes
+/// Rate-limits one tenant, or one limited client, on this node, by requests per second and by request and response bytes
 /// per second. Each rate has a token bucket that holds one second's worth and refills continuously.
 /// A rate of 0 means unlimited. Lease keepalives have a separate bucket, whose rate grows with the
 /// tenant's number of leases.
@@ -56,7 +56,9 @@ public final class TenantMeter {
         return policy.equals(quota) ? this : new TenantMeter(policy, calls, throttled);
     }
 
-    private static @Nullable Bucket bucket(long perSecond) {
+    private static @Nullable Bucket bucket(long rate) {
+        // A bucket cannot gain more than one token in a nanosecond.
+        long perSecond = Math.min(rate, PERIOD.toNanos());
         return perSecond == 0
                 ? null
                 : Bucket.builder()

@@ -25,6 +25,7 @@ public final class Tenants {
     private final @Nullable Tenant defaultTenant;
     private final Manifest manifest;
     private final boolean hasCustomers;
+    private final ClientRestrictions restrictedClients;
 
     /// Indexes the tenants of a manifest.
     ///
@@ -61,6 +62,10 @@ public final class Tenants {
                     }
                 });
         this.manifest = manifest;
+        this.restrictedClients =
+                new ClientRestrictions(
+                        manifest.access().restrictions(),
+                        before == null ? null : before.restrictedClients);
         this.hasCustomers =
                 manifest.tenants().entrySet().stream()
                         .filter(entry -> !entry.getKey().equals(defaultTenant))
@@ -127,6 +132,10 @@ public final class Tenants {
     /// Returns the administrators and the revoked identities.
     public AccessRules access() {
         return manifest.access();
+    }
+
+    ClientRestrictions restrictedClients() {
+        return restrictedClients;
     }
 
     /// Returns whether a tenant other than the default tenant has identities or server names.

@@ -47,6 +47,11 @@ public final class AuditedFields {
                     "active",
                     "certificates",
                     "revoke",
+                    "client",
+                    "blocked",
+                    "requests_per_second",
+                    "bytes_per_second",
+                    "lattice.admin.v1.RestrictClientRequest.seconds",
                     "server_names");
     private static final int FIELDS_MAX = 32;
     private static final int DEPTH_MAX = 4;

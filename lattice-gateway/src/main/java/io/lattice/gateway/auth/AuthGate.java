@@ -115,8 +115,11 @@ public final class AuthGate implements ServerInterceptor {
         try {
             int keyspace = Tenant.current().keyspace();
             var method = call.getMethodDescriptor();
+            if (caller.hasToken() && refuseRestricted(call, caller, keyspace)) {
+                return new ServerCall.Listener<>() {};
+            }
             if (!method.getType().clientSendsOneMessage()) {
-                caller.introduce(group.auth(keyspace));
+                var _ = caller.introduce(group.auth(keyspace));
             }
             RequiredRole need = RequiredRole.of(method.getFullMethodName());
             // Locks are checked at each step, and keepalives one by one.
@@ -139,6 +142,18 @@ public final class AuthGate implements ServerInterceptor {
         } finally {
             context.detach(outer);
         }
+    }
+
+    /// Applies the limit or block of a client whose token could not be looked up when its call was
+    /// admitted. An invalid token gets its usual error instead, so that the client logs in again.
+    private boolean refuseRestricted(ServerCall<?, ?> call, Credentials caller, int keyspace) {
+        Admitted admitted = Admitted.ifAny();
+        if (admitted == null || !admitted.awaitsUser()) {
+            return false;
+        }
+        AuthState auth = group.auth(keyspace);
+        String user = caller.introduce(auth);
+        return (!user.isEmpty() || !auth.enabled()) && admitted.refuseAs(user, call);
     }
 
     private <Q, A> ServerCall.Listener<Q> guard(

@@ -12,6 +12,7 @@ import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.rpc.RequestLimits;
 import io.lattice.gateway.rpc.WritePacer;
 import io.lattice.gateway.security.TokenKeys;
+import io.lattice.gateway.wire.AuthToken;
 import io.lattice.proto.peer.TokenHolder;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.auth.AuthState;
@@ -92,7 +93,7 @@ public final class Authentication {
     /// Implements [TokenWitness#holder].
     public @Nullable TokenHolder holder(Metadata headers) {
         Tenant tenant = Tenant.current();
-        String token = Credentials.token(headers);
+        String token = AuthToken.of(headers);
         Requester found =
                 token != null && tokens instanceof SimpleTokens
                         ? tokens.find(tenant, token, group.auth(tenant.keyspace()).revision())
@@ -107,7 +108,7 @@ public final class Authentication {
 
     /// Returns the user of a call's token, or an empty string if it has none that is valid here.
     public String user(Tenant tenant, Metadata headers) {
-        String token = Credentials.token(headers);
+        String token = AuthToken.of(headers);
         if (token == null) {
             return "";
         }

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.rpc.TokenWitness;
+import io.lattice.gateway.wire.AuthToken;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.TokenHolder;
 import io.lattice.statemachine.auth.AuthState;
@@ -30,11 +31,6 @@ public final class Credentials implements Caller {
     private static final long LAG_MAX = 100_000;
 
     private static final Context.Key<Credentials> KEY = Context.key("lattice-credentials");
-    private static final Metadata.Key<String> TOKEN =
-            Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> AUTHORIZATION =
-            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-    private static final String SCHEME = "Bearer ";
 
     private final Tokens tokens;
     private final Tenant tenant;
@@ -74,7 +70,7 @@ public final class Credentials implements Caller {
     /// @param commonName null if the client has no certificate or the certificate must not identify
     ///     a user
     Credentials(Tokens tokens, Tenant tenant, Metadata headers, @Nullable String commonName) {
-        this(tokens, tenant, token(headers), commonName, AuditLog.userNote(), false);
+        this(tokens, tenant, AuthToken.of(headers), commonName, AuditLog.userNote(), false);
     }
 
     /// Returns a context for a call that may outlive its token. The call keeps the user for whom
@@ -116,18 +112,6 @@ public final class Credentials implements Caller {
                 ? context
                 : new Credentials(given.tokens, given.tenant, null, AuthState.ROOT, _ -> {}, false)
                         .in(context);
-    }
-
-    static @Nullable String token(Metadata headers) {
-        Iterable<String> given = headers.getAll(TOKEN);
-        if (given == null) {
-            given = headers.getAll(AUTHORIZATION);
-        }
-        if (given == null) {
-            return null;
-        }
-        String first = given.iterator().next();
-        return first.startsWith(SCHEME) ? first.substring(SCHEME.length()) : first;
     }
 
     /// Returns the credentials of the call that this thread is handling, or an unknown caller
@@ -193,15 +177,22 @@ public final class Credentials implements Caller {
         return token == null && commonName != null;
     }
 
-    /// Reports the caller to the audit log before the first request of a stream.
-    void introduce(AuthState auth) {
+    boolean hasToken() {
+        return token != null;
+    }
+
+    /// Reports the caller to the audit log before the call's first request.
+    ///
+    /// @return the user's name, or an empty string if there is none
+    String introduce(AuthState auth) {
         if (auth.enabled()) {
             try {
-                var _ = in(auth);
+                return in(auth).name();
             } catch (RefusalException e) {
-                LOG.trace("a stream begins with credentials that aren't good", e);
+                LOG.trace("a call begins with credentials that aren't good", e);
             }
         }
+        return "";
     }
 
     /// Returns whether the token was issued by a log entry that this node has not applied yet.

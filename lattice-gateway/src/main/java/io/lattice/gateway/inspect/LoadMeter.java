@@ -1,12 +1,15 @@
 package io.lattice.gateway.inspect;
 
+import com.google.common.base.Strings;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.health.v1.HealthGrpc;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.security.ClientName;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.inspect.LoadRequest;
 import io.lattice.proto.inspect.LoadResponse;
@@ -59,11 +62,13 @@ public final class LoadMeter implements ServerInterceptor {
         return new MeteredCall<>(call, this).start(headers, next);
     }
 
-    /// Counts a call that a rate quota has refused before it reached this interceptor.
-    public void countRefusal(Tenant tenant, ServerCall<?, ?> call) {
+    /// Counts a call that was refused before it reached this interceptor.
+    public void countRefusal(Tenant tenant, ClientId client, ServerCall<?, ?> call) {
         LoadTable table = table();
         if (table != null) {
-            table.row(MeteredCall.label(call, tenant.name(), "", null)).addRefusal();
+            boolean certified = !Strings.isNullOrEmpty(call.getAttributes().get(ClientName.COMMON));
+            String user = certified ? "" : client.name();
+            table.row(MeteredCall.label(call, tenant.name(), user, null)).addRefusal();
         }
     }
 

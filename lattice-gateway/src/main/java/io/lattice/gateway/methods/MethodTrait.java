@@ -21,7 +21,8 @@ public enum MethodTrait {
     /// It does the same for an administrator through every tenant.
     NO_TENANT,
 
-    /// Administrators need it to repair a tenant, so a withheld copy still serves it.
+    /// Administrators need it to repair a tenant, so a withheld copy still serves it, and no limit or
+    /// block of their client refuses it.
     REPAIRS,
 
     /// The audit log has it only if reads are audited.

@@ -6,6 +6,7 @@ import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.lattice.gateway.admission.Admitted;
 import io.lattice.gateway.admission.RefusedMessage;
 import io.lattice.gateway.admission.Share;
 import io.lattice.gateway.admission.TenantMeter;
@@ -22,8 +23,14 @@ import org.jspecify.annotations.Nullable;
 /// the stream. Keepalives count against a separate rate, which grows with the tenant's number of
 /// leases.
 ///
+/// A limit on the stream's client works in the same way, except that it never delays keepalives.
+///
 /// The service may request messages from any thread. The call's listener runs on the event loop.
 final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    /// How soon a paused stream notices that its limit was raised or lifted.
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Admitted admitted = Admitted.current();
     private final Supplier<TenantMeter> meter;
     private final Share leases;
     private final boolean keepAlives;
@@ -52,22 +59,42 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     @Override
     public void request(int count) {
-        long pauseNanos = keepAlives ? meter.get().keepAlivePauseNanos() : meter.get().pauseNanos();
+        long pauseNanos = pauseNanos();
         if (pauseNanos == 0) {
             super.request(count);
             return;
         }
         synchronized (this) {
             deferred += count;
-            if (timer == null && !over) {
-                timer = loop.schedule(this::resume, pauseNanos, TimeUnit.NANOSECONDS);
+            if (timer == null) {
+                pause(pauseNanos);
             }
         }
     }
 
-    /// Requests the deferred messages. Does not check the rate again, because many streams would
-    /// then wake up for each token.
-    private void resume() {
+    private long pauseNanos() {
+        if (keepAlives) {
+            return meter.get().keepAlivePauseNanos();
+        }
+        TenantMeter client = admitted.clientMeter();
+        return Math.max(meter.get().pauseNanos(), client == null ? 0 : client.pauseNanos());
+    }
+
+    private synchronized void pause(long nanos) {
+        if (!over) {
+            long step = Math.min(nanos, RECHECK_NANOS);
+            timer = loop.schedule(() -> resume(nanos - step), step, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /// Requests the deferred messages once the pause is over. It never makes the pause longer,
+    /// because many streams would then wake up for each token.
+    private void resume(long remainingNanos) {
+        long pauseNanos = remainingNanos == 0 ? 0 : Math.min(remainingNanos, pauseNanos());
+        if (pauseNanos > 0) {
+            pause(pauseNanos);
+            return;
+        }
         int count;
         synchronized (this) {
             count = deferred;
@@ -91,7 +118,15 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
         @Override
         public void onMessage(Q message) {
-            TenantMeter current = meter.get();
+            count(meter.get(), message);
+            TenantMeter client = keepAlives ? null : admitted.clientMeter();
+            if (client != null) {
+                count(client, message);
+            }
+            super.onMessage(message);
+        }
+
+        private void count(TenantMeter current, Q message) {
             if (current.isLimited()) {
                 if (keepAlives) {
                     current.countKeepAlive(leases.used());
@@ -103,7 +138,6 @@ final class PacedStream<Q, A> extends SimpleForwardingServerCall<Q, A> {
                     current.used(refused.bytes());
                 }
             }
-            super.onMessage(message);
         }
 
         @Override

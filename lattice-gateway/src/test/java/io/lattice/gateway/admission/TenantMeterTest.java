@@ -48,6 +48,11 @@ class TenantMeterTest {
         assertThat(meter.throttled()).isZero();
     }
 
+    @Test
+    void theHighestRatesOfAManifestAreAccepted() {
+        assertThat(meter(1L << 40, 1L << 40).admit(1_000)).isZero();
+    }
+
     private static TenantMeter meter(long requests, long bytes) {
         return new TenantMeter(new QuotaPolicy(requests, bytes, 0, SpaceRecovery.MANUAL));
     }

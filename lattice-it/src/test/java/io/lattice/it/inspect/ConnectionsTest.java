@@ -190,7 +190,7 @@ class ConnectionsTest {
                             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                             .start();
             try {
-                await(options + " top --seconds=2", "A rate quota refuses");
+                await(options + " top --seconds=2", "A rate quota, a limit or a block refuses");
                 assertThat(await(options + " status", "the rate quota of tenant default refused"))
                         .as("a refusal by a quota is not a failure of the server")
                         .doesNotContain("calls to node n1 failed");

@@ -115,6 +115,28 @@ class ClosedClusterTest {
     }
 
     @Test
+    void aBlockStopsOneCertificateAndLeavesAnAdministratorItsCommands() {
+        Certified looping = customer("looping");
+        Certified other = Certified.issue(grown, "other");
+        operator.lattice("tenant set looping --add-identity=other").orThrow();
+        String host = " at 127.0.0.1";
+
+        operator.lattice("client block looping" + host).orThrow();
+        operator.lattice("client block operator" + host).orThrow();
+
+        assertThat(List.of(looping.get(0), looping.get(1), operator.get(0))).containsOnly(DENIED);
+        assertThat(other.get(0)).isEqualTo("of looping");
+        assertThat(looping.lattice("client lift looping" + host).err()).contains("is blocked");
+        assertThat(other.lattice("client lift looping" + host).err())
+                .contains("is not an administrator");
+        assertThat(other.lattice("status").orThrow().out()).doesNotContain("blocked");
+        operator.lattice("du --tenant=looping").orThrow();
+        operator.lattice("client lift operator" + host).orThrow();
+        operator.lattice("client lift looping" + host).orThrow();
+        assertThat(looping.get(1)).isEqualTo("of looping");
+    }
+
+    @Test
     void aReplacedAdministratorIsRevoked() {
         Certified deputy = Certified.issue(grown, "deputy");
         operator.lattice("cluster close --admin=operator,client,deputy").orThrow();

@@ -40,6 +40,7 @@ class ControlPlaneAccessTest {
     void aClosedClusterKeepsItsRevocations() throws IOException {
         start();
         close();
+        aBlockIsStoredInTheControlPlane();
         aMemberThatMissesARevocationIsFencedOff();
         aControlPlaneThatGoesBackIsRefused();
     }
@@ -135,6 +136,16 @@ class ControlPlaneAccessTest {
         assertThat(stranger.get(2)).isEqualTo(DENIED);
         assertThat(operator.lattice("tenant set acme --identity=caller2").err())
                 .contains("because a node's certificate has it");
+    }
+
+    private void aBlockIsStoredInTheControlPlane() {
+        assertThat(kept.get(1)).isEqualTo("before");
+
+        operator.lattice("client block kept at 127.0.0.1").orThrow();
+        String whileBlocked = kept.get(2);
+        operator.lattice("client lift kept at 127.0.0.1").orThrow();
+
+        assertThat(List.of(whileBlocked, kept.get(2))).containsExactly(DENIED, "before");
     }
 
     private void aMemberThatMissesARevocationIsFencedOff() throws IOException {

@@ -6,6 +6,7 @@ import io.lattice.server.placement.Balancer;
 import io.lattice.server.placement.ClusterCatalog;
 import io.lattice.server.placement.MoveRequests;
 import io.lattice.server.placement.NodeChanges;
+import io.lattice.server.placement.RestrictionChanges;
 import io.lattice.server.placement.SavedTenants;
 import io.lattice.server.placement.TenantCreation;
 import io.lattice.server.placement.TenantLifecycle;
@@ -22,6 +23,7 @@ public record AdminParts(
         MoveRequests moves,
         Balancer balancer,
         AccessChanges access,
+        RestrictionChanges restrictions,
         NodeChanges nodes) {
     /// Creates the parts that work on a catalog.
     public static AdminParts of(
@@ -43,6 +45,7 @@ public record AdminParts(
                 moves,
                 new Balancer(listing, moves, defaultTenant),
                 new AccessChanges(catalog, groups, defaultTenant),
+                new RestrictionChanges(catalog, groups),
                 new NodeChanges(catalog, groups));
     }
 }

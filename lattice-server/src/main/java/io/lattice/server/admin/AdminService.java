@@ -37,9 +37,11 @@ import io.lattice.proto.admin.FinishAdoptionRequest;
 import io.lattice.proto.admin.GroupStatus;
 import io.lattice.proto.admin.ImportRequest;
 import io.lattice.proto.admin.ImportState;
+import io.lattice.proto.admin.ListRestrictionsRequest;
 import io.lattice.proto.admin.ListTenantsRequest;
 import io.lattice.proto.admin.ListTenantsResponse;
 import io.lattice.proto.admin.MoveTenantRequest;
+import io.lattice.proto.admin.NamedClient;
 import io.lattice.proto.admin.NodeStatus;
 import io.lattice.proto.admin.OpenClusterRequest;
 import io.lattice.proto.admin.PlanBalanceRequest;
@@ -51,6 +53,8 @@ import io.lattice.proto.admin.RemoveGroupResponse;
 import io.lattice.proto.admin.RemoveNodeRequest;
 import io.lattice.proto.admin.RemoveNodeResponse;
 import io.lattice.proto.admin.RequestBackupRequest;
+import io.lattice.proto.admin.RestrictClientRequest;
+import io.lattice.proto.admin.RestrictionList;
 import io.lattice.proto.admin.StartAdoptionRequest;
 import io.lattice.proto.admin.SwitchAdoptionRequest;
 import io.lattice.proto.admin.TenantBackup;
@@ -494,6 +498,23 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                     requireNoProtectedCopy();
                     return parts.access().open(Admitted.current());
                 });
+    }
+
+    @Override
+    public void restrictClient(
+            RestrictClientRequest request, StreamObserver<RestrictionList> observer) {
+        change(observer, () -> parts.restrictions().restrict(request));
+    }
+
+    @Override
+    public void listRestrictions(
+            ListRestrictionsRequest request, StreamObserver<RestrictionList> observer) {
+        Blocking.serve(observer, parts.restrictions()::list);
+    }
+
+    @Override
+    public void liftRestriction(NamedClient request, StreamObserver<RestrictionList> observer) {
+        change(observer, () -> parts.restrictions().lift(request.getClient()));
     }
 
     @Override

@@ -414,6 +414,11 @@ public final class OwnCatalog implements FollowedCatalog {
         }
 
         @Override
+        public boolean hasConfiguredTenants() {
+            return held.documents().isEmpty();
+        }
+
+        @Override
         public boolean replaceBy(ManifestDocuments edited) throws InterruptedException {
             ManifestDifference change = edited.draft().since(held.documents().draft());
             WriteCatalogRequest request = CatalogKeyspace.request(held.copy(), change);

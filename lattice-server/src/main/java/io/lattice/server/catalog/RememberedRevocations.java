@@ -46,8 +46,7 @@ public final class RememberedRevocations implements AutoCloseable {
             return;
         }
         pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
-        access.storeRemembered(
-                () -> source instanceof CatalogManifest own && own.held().documents().isEmpty());
+        access.storeRemembered();
     }
 
     @Override

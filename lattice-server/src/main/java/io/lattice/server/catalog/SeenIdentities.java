@@ -115,7 +115,8 @@ public final class SeenIdentities {
                 });
         administrators.forEach(identity -> listed.putIfAbsent(identity, ""));
         save();
-        return manifest.withAccess(new AccessRules(stored.administrators(), revoked, first));
+        return manifest.withAccess(
+                new AccessRules(stored.administrators(), revoked, first, stored.restrictions()));
     }
 
     /// Returns what this node remembers and its access document lacks.

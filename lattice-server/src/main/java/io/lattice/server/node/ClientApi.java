@@ -89,7 +89,7 @@ final class ClientApi {
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
         this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
         admission.findUsersBy(groups::user);
-        admission.onOverQuota(load::countRefusal);
+        admission.countRefusalsBy(load::countRefusal);
         this.exchange =
                 new ViewExchange(
                         telemetry.reports(),

@@ -48,6 +48,7 @@ import io.lattice.server.catalog.SeenNames;
 import io.lattice.server.catalog.StaleCopies;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.placement.AccessEdits;
+import io.lattice.server.placement.ClientSearch;
 import io.lattice.server.placement.ClosingPreview;
 import io.lattice.server.placement.ClusterCatalog;
 import io.lattice.server.placement.GroupMoves;
@@ -206,6 +207,9 @@ final class ClusterAccess implements AutoCloseable {
         service.handle(
                 GroupsGrpc.getPreviewClosingMethod(),
                 (request, _) -> ClosingPreview.ofNode(clients, request));
+        service.handle(
+                GroupsGrpc.getFindClientMethod(),
+                (request, _) -> ClientSearch.ofNode(clients, request));
         service.handle(GroupsGrpc.getViewMethod(), (request, _) -> view(request));
         service.handle(
                 GroupsGrpc.getGreetMethod(),
@@ -278,6 +282,7 @@ final class ClusterAccess implements AutoCloseable {
                 .setReachesGroup(reaches(request.getProbedGroup()))
                 .setFeatureLevel(FeatureLevel.own())
                 .setHeldBelowIdentities(config.admin().allowedLevel() < FeatureLevel.IDENTITIES)
+                .setAllowedLevel(Math.min(config.admin().allowedLevel(), FeatureLevel.own()))
                 .setIntroduces(true)
                 .setFreeBytes(config.paths().dataDir().toFile().getUsableSpace())
                 .setFreeGroups(Math.toIntExact(config.limits().groupsMax() - hosted))

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
+import io.lattice.gateway.admission.ClientRestrictions;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.inspect.ViewExchange;
@@ -143,6 +144,9 @@ final class NodeReports implements ViewExchange.Source {
                 AccessProblems.of(config, manifests, access.tenants().get(), viewer));
         if (viewer.isAdministrator()) {
             report.setOpenToUnlisted(isOpenToUnlisted())
+                    .addAllRestrictedClients(
+                            ClientRestrictions.describe(
+                                    access.tenants().get().access().restrictions()))
                     .setBackupTo(Objects.toString(config.backup().to(), ""));
             for (NameRecord removed : access.formerNames().gone(NameRecord.Kind.GROUP)) {
                 removed.getHoldersList()

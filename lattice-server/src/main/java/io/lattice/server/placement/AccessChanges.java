@@ -15,7 +15,6 @@ import io.lattice.proto.manifest.TenantDocument;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 
 /// Closes and opens the cluster, completes revocations, and describes who may use it. The methods block, and throw
 /// [StatusRuntimeException]. Thread-safe.
@@ -109,16 +108,15 @@ public final class AccessChanges {
     }
 
     /// Makes one attempt to store the revocations that only nodes remember. It needs feature level 4.
-    ///
-    /// @param configured tests whether configuration files define the tenants, which then stays so
-    public void storeRemembered(BooleanSupplier configured) throws InterruptedException {
+    /// If configuration files define the tenants, that stays so.
+    public void storeRemembered() throws InterruptedException {
         CatalogStore.Version seen = catalog.read();
         DocumentDraft remembered = seen.draft();
         DocumentDraft draft = seen.draft();
         Revocations.add(catalog.accessInForce(), remembered);
         Revocations.record(remembered, draft);
         if (!draft.equals(seen.draft()) && catalog.hasIdentities(seen)) {
-            if (configured.getAsBoolean()) {
+            if (seen.hasConfiguredTenants()) {
                 draft.tenants().clear();
             }
             var _ = seen.replaceBy(ClusterCatalog.validated(draft));

@@ -20,6 +20,11 @@ public interface CatalogStore {
         /// Returns the manifest that the documents amount to.
         Manifest manifest();
 
+        /// Returns whether the draft's tenants are not stored, but come from the nodes' configuration.
+        default boolean hasConfiguredTenants() {
+            return false;
+        }
+
         /// Stores edited documents. Returns false if somebody else has changed any since this version.
         boolean replaceBy(ManifestDocuments edited) throws InterruptedException;
     }

@@ -125,6 +125,15 @@ public final class ClusterCatalog {
 
     /// Stores an edit. The nodes learn of it by [#announce], or by themselves within seconds.
     ManifestDocuments store(Edit edit) throws InterruptedException {
+        return store(edit, false);
+    }
+
+    /// Stores an edit of only the access document. If configuration files define the tenants, that stays so.
+    ManifestDocuments storeAccess(Edit edit) throws InterruptedException {
+        return store(edit, true);
+    }
+
+    private ManifestDocuments store(Edit edit, boolean onlyAccess) throws InterruptedException {
         editing.lockInterruptibly();
         try {
             for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
@@ -139,6 +148,10 @@ public final class ClusterCatalog {
                     return edited;
                 }
                 requireUpgraded(seen);
+                if (onlyAccess && seen.hasConfiguredTenants()) {
+                    draft.tenants().clear();
+                    edited = validated(draft);
+                }
                 if (seen.replaceBy(edited)) {
                     return edited;
                 }
@@ -207,16 +220,28 @@ public final class ClusterCatalog {
         }
     }
 
+    /// Checks that all nodes have a feature level, which is at least [FeatureLevel#IDENTITIES].
+    void requireLevel(int level, CatalogStore.Version seen) throws InterruptedException {
+        String obstacle = obstacleTo(level, seen.manifest(), Set.of());
+        if (obstacle != null) {
+            throw notUpgraded(level, obstacle);
+        }
+    }
+
     /// Returns whether all nodes are known to have [FeatureLevel#IDENTITIES].
     boolean hasIdentities(CatalogStore.Version seen) throws InterruptedException {
         return obstacleToIdentities(seen, Set.of()) == null;
     }
 
     static StatusRuntimeException notUpgraded(String obstacle) {
+        return notUpgraded(FeatureLevel.IDENTITIES, obstacle);
+    }
+
+    private static StatusRuntimeException notUpgraded(int level, String obstacle) {
         return refusal(
                 Status.FAILED_PRECONDITION,
                 "this command needs feature level %d on all nodes, but %s. The cluster reaches that level soon after all its nodes are running this version without upgrade.held_level."
-                        .formatted(FeatureLevel.IDENTITIES, obstacle));
+                        .formatted(level, obstacle));
     }
 
     /// Names a group or a node that is not known to have [FeatureLevel#IDENTITIES], or returns null.
@@ -225,10 +250,13 @@ public final class ClusterCatalog {
     /// @param lost the groups that do not count, together with their nodes that do not respond
     @Nullable String obstacleToIdentities(CatalogStore.Version seen, Set<String> lost)
             throws InterruptedException {
-        if (seen.draft().needsIdentities()) {
-            return null;
-        }
-        Manifest manifest = seen.manifest();
+        return seen.draft().needsIdentities()
+                ? null
+                : obstacleTo(FeatureLevel.IDENTITIES, seen.manifest(), lost);
+    }
+
+    private @Nullable String obstacleTo(int level, Manifest manifest, Set<String> lost)
+            throws InterruptedException {
         Map<String, Manifest.Replica> unproven = manifest.nodes();
         Set<String> asked = new TreeSet<>(manifest.groups().keySet());
         asked.removeAll(lost);
@@ -238,7 +266,7 @@ public final class ClusterCatalog {
             if (state == null) {
                 return "group " + group + " does not respond";
             }
-            if (state.getFeatureLevel() < FeatureLevel.IDENTITIES) {
+            if (state.getFeatureLevel() < level) {
                 return "group %s is at feature level %d".formatted(group, state.getFeatureLevel());
             }
             state.getVotersList().forEach(unproven::remove);
@@ -250,10 +278,13 @@ public final class ClusterCatalog {
             if (node == null && Collections.disjoint(lost, NodeChanges.groupsOf(manifest, id))) {
                 return "node " + id + " does not respond";
             }
-            if (node != null && node.getFeatureLevel() < FeatureLevel.IDENTITIES) {
+            if (node != null && node.getFeatureLevel() < level) {
                 return "node " + id + " runs an older version";
             }
-            if (node != null && node.getHeldBelowIdentities()) {
+            if (node != null
+                    && (level == FeatureLevel.IDENTITIES
+                            ? node.getHeldBelowIdentities()
+                            : node.getAllowedLevel() < level)) {
                 return "upgrade.held_level keeps node " + id + " below it";
             }
         }

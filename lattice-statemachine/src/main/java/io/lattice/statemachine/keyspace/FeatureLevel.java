@@ -50,6 +50,9 @@ public final class FeatureLevel {
     /// The level from which proposals carry the hints by which nodes keep log entries short.
     public static final int FAIR_WRITES = 10;
 
+    /// The level from which the access document may limit and block clients.
+    public static final int RESTRICTED_CLIENTS = 10;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this

@@ -29,7 +29,7 @@ final class LoadText {
                                         : String.join(", ", view.getNodesList())));
         if (total.getRefusedPerSecond() > 0) {
             lines.add(
-                    "A rate quota refuses %s calls/s."
+                    "A rate quota, a limit or a block refuses %s calls/s."
                             .formatted(rate(total.getRefusedPerSecond())));
         }
         view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
