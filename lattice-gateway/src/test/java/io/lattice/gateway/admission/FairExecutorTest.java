@@ -106,6 +106,33 @@ class FairExecutorTest {
     }
 
     @Test
+    void onlyTheBacklogOfAClientMovesToTheBulkThreads() {
+        String[] where = {"normal"};
+        Executor bulk =
+                task ->
+                        workers.add(() -> {
+                            where[0] = "bulk";
+                            task.run();
+                            where[0] = "normal";
+                        });
+        FairExecutor executor = new FairExecutor(workers::add, bulk, 1, 1, 100);
+        for (int i = 0; i < 4; i++) {
+            executor.of(1, RUNAWAY).execute(() -> ran.add("flood on " + where[0]));
+        }
+        executor.of(1, POLITE).execute(() -> ran.add("polite on " + where[0]));
+
+        runWorkers();
+
+        assertThat(ran)
+                .containsExactly(
+                        "flood on bulk",
+                        "polite on normal",
+                        "flood on bulk",
+                        "flood on normal",
+                        "flood on normal");
+    }
+
+    @Test
     void aTaskThatThrowsTakesNothingWithIt() throws Exception {
         FairExecutor executor = new FairExecutor(workers::add, 1, 1, 100);
         executor.of(1)

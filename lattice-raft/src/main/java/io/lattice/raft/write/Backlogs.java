@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by the proposer's lock, except for [#hasHeavyClient].
 final class Backlogs {
-    /// About 130 small puts, or 256 KiB, in the units of [CommandQueue.Pending#cost].
-    static final long SHARE_MIN = 6_000;
+    /// About 100 small puts, or 200 KiB, in the units of [CommandQueue.Pending#cost].
+    static final long SHARE_MIN = 4_500;
 
     private static final long HEAVY_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LIGHT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -41,6 +41,7 @@ final class Backlogs {
     private @Nullable Client witness;
 
     // These are System.nanoTime values.
+    private final long createdNanos;
     private volatile long heavyUntil;
     private long shortUntil;
     private long hintDue;
@@ -50,13 +51,14 @@ final class Backlogs {
         private long heavyUntil;
         private long lightUntil;
 
-        Client(long nowNanos) {
-            heavyUntil = nowNanos;
-            lightUntil = nowNanos;
+        Client(long pastNanos) {
+            heavyUntil = pastNanos;
+            lightUntil = pastNanos;
         }
     }
 
     Backlogs(long nowNanos) {
+        createdNanos = nowNanos;
         heavyUntil = nowNanos;
         shortUntil = nowNanos;
         hintDue = nowNanos;
@@ -103,7 +105,7 @@ final class Backlogs {
         }
         Client client = clients.get(number);
         if (client == null && clients.size() < CLIENTS_MAX) {
-            client = new Client(nowNanos);
+            client = new Client(createdNanos);
             clients.put(number, client);
         }
         return client;

@@ -51,7 +51,7 @@ class CommandQueueTest {
 
         assertThat(keyspaces(taken)).contains(QUIET);
         assertThat(taken).hasSizeLessThan(200);
-        assertThat(keyspaces(take())).containsOnly(FLOOD).hasSizeBetween(100, 150);
+        assertThat(keyspaces(take())).containsOnly(FLOOD).hasSizeBetween(80, 130);
     }
 
     @Test

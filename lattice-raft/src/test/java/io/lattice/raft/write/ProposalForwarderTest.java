@@ -107,7 +107,7 @@ class ProposalForwarderTest {
         assertThat(proposals.removeIf(proposal -> proposal.undecided)).hasSize(2);
     }
 
-    private static final class NoWork implements Submitter.Source {
+    static final class NoWork implements Submitter.Source {
         @Override
         public @Nullable Runnable take() {
             return null;

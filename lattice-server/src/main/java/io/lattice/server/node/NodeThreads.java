@@ -9,8 +9,12 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
 /// The thread pools that all groups of a node share, and the polls that last as long as the node.
 /// Thread-safe.
@@ -25,34 +29,48 @@ final class NodeThreads implements AutoCloseable {
     /// There are two because measuring the tenants' storage may flush a store.
     private static final int SCHEDULER_THREADS = 2;
 
-    private final ScheduledExecutorService watchHistory =
-            Executors.newScheduledThreadPool(WATCH_HISTORY_THREADS, named("lattice-watch-"));
+    private final ScheduledThreadPoolExecutor watchHistory =
+            new ScheduledThreadPoolExecutor(WATCH_HISTORY_THREADS, named("lattice-watch-"));
     private final ScheduledExecutorService scheduler =
             Executors.newScheduledThreadPool(SCHEDULER_THREADS, named("lattice-looks-"));
     private final List<PeriodicTask> polls = new CopyOnWriteArrayList<>();
     private final int scanThreads = Math.max(2, Processors.usable());
 
     /// The additional thread is for other clients while one client's reads occupy the processors.
-    private final ExecutorService scans =
-            Executors.newFixedThreadPool(scanThreads + 1, named("lattice-scan-"));
+    private final ThreadPoolExecutor scans = pool(scanThreads + 1, named("lattice-scan-"));
 
-    private final ExecutorService renewals =
-            Executors.newFixedThreadPool(RENEWAL_THREADS, named("lattice-renewals-"));
+    /// Runs the reads of clients that have many. The two fair executors bound the work on it.
+    private final ExecutorService bulk =
+            pool(scanThreads + 1 + WATCH_HISTORY_THREADS, LowPriority.of(named("lattice-bulk-")));
+
+    private final ExecutorService renewals = pool(RENEWAL_THREADS, named("lattice-renewals-"));
     private final FairExecutor fairScans =
-            new FairExecutor(scans, scanThreads + 1, scanThreads, SCANS_WAITING_MAX);
+            new FairExecutor(scans, bulk, scanThreads + 1, scanThreads, SCANS_WAITING_MAX);
 
     // The limits on watch streams and on keepalives already bound these queues.
     private final FairExecutor fairHistory =
             new FairExecutor(
-                    watchHistory, WATCH_HISTORY_THREADS, WATCH_HISTORY_THREADS, Integer.MAX_VALUE);
+                    watchHistory,
+                    bulk,
+                    WATCH_HISTORY_THREADS,
+                    WATCH_HISTORY_THREADS,
+                    Integer.MAX_VALUE);
     private final FairExecutor fairRenewals =
             new FairExecutor(renewals, RENEWAL_THREADS, RENEWAL_THREADS - 1, Integer.MAX_VALUE);
 
     /// Creates the pools. With a control plane, no tenant may occupy all threads of a pool.
     NodeThreads(LatticeConfig config) {
+        // A thread that a bulk thread starts would inherit its priority.
+        var _ = scans.prestartAllCoreThreads();
+        var _ = watchHistory.prestartAllCoreThreads();
         if (config.controlPlane().mode() != LatticeConfig.ControlPlaneMode.STANDALONE) {
             share();
         }
+    }
+
+    private static ThreadPoolExecutor pool(int size, ThreadFactory threads) {
+        return new ThreadPoolExecutor(
+                size, size, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
     }
 
     private static ThreadFactory named(String prefix) {
@@ -102,6 +120,7 @@ final class NodeThreads implements AutoCloseable {
     public void close() {
         polls.forEach(PeriodicTask::stop);
         scans.shutdownNow();
+        bulk.shutdownNow();
         renewals.shutdownNow();
         watchHistory.shutdownNow();
         scheduler.shutdownNow();

@@ -47,6 +47,7 @@ final class Schema implements AutoCloseable {
 
     private static final double MEMTABLE_BLOOM_SHARE = 0.05;
     private static final long MAX_LOG_BYTES = 8L << 20;
+    private static final int WRITE_BACK_BYTES = 512 << 10;
     private static final int KEPT_LOGS = 4;
     private static final int OPENING_THREADS = 2;
 
@@ -126,6 +127,9 @@ final class Schema implements AutoCloseable {
                         // nearly full disk, that takes all the space and fails the write.
                         .setAllowFAllocate(false)
                         .setMaxManifestFileSize(MANIFEST_BYTES_MAX)
+                        // Without this, a table is written back all at once, and the log's fsyncs
+                        // wait for it.
+                        .setBytesPerSync(WRITE_BACK_BYTES)
                         .setDbWriteBufferSize(options.memtableBytes())
                         // There is a single writer, the apply thread. The plain memtable insert is
                         // cheaper than the concurrent one, and places ascending event keys without
