@@ -156,6 +156,10 @@ func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []strin
 		environment = []string{"JAVA_TOOL_OPTIONS=" + newer}
 	}
 	environment = append(environment, "LATTICE_JAVA_OPTS="+options)
+	if c.SmallHeap && !c.TLS {
+		// Without certificates, the node cannot tell the rogue's 3,000 connections from those of the other clients.
+		environment = append(environment, "LATTICE_LISTENERS_GRPC_MAX_CONNECTIONS=4000")
+	}
 	return []string{l.Launcher, "start", "--config", l.config(node)}, environment
 }
 

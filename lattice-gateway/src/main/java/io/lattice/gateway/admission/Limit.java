@@ -9,17 +9,17 @@ import java.util.function.LongUnaryOperator;
 /// tenant) and `tenants.tenant.NAME` (one tenant).
 public enum Limit {
     /// Unary calls in flight.
-    CALLS("calls_max", "calls in flight", heap -> spare(heap) / 4_096),
+    CALLS("calls_max", "calls in flight", heap -> working(heap) / 4_096),
     /// Open streams of any method.
-    STREAMS("streams_max", "streams", heap -> spare(heap) / 16_384),
+    STREAMS("streams_max", "streams", heap -> working(heap) / 16_384),
     /// Watchers. One takes about 400 bytes.
-    WATCHERS("watchers_max", "watchers", heap -> spare(heap) / 896),
+    WATCHERS("watchers_max", "watchers", heap -> working(heap) / 896),
     /// Leases. One takes about 120 bytes.
     LEASES("leases_max", "leases", heap -> spare(heap) / 896),
     /// Keepalives that have no response yet.
-    KEEPALIVES("keepalives_max", "keepalives in flight", heap -> spare(heap) / 1_024),
+    KEEPALIVES("keepalives_max", "keepalives in flight", heap -> working(heap) / 1_024),
     /// Calls that wait for a lock or an election, or observe one.
-    WAITERS("waiters_max", "waiting calls", heap -> spare(heap) / 16_384),
+    WAITERS("waiters_max", "waiting calls", heap -> working(heap) / 16_384),
     /// Snapshots that clients are saving. Each has a thread.
     SNAPSHOTS("snapshots_max", "snapshots in progress", _ -> 4),
     /// The memory of users, roles and permissions.
@@ -35,6 +35,14 @@ public enum Limit {
     /// The heap that a busy node needs for itself: caches, the Raft log, requests and responses.
     private static final long NODE_BYTES = 96L << 20;
 
+    /// Below this heap, the limits are so low that all of them can be reached together.
+    private static final long SMALL_HEAP_BYTES = 160L << 20;
+
+    /// The heap of an idle connection is 7 KiB with HTTP/2, 10 KiB with TLS, and 15 KiB with HTTP/1.1.
+    private static final long CONNECTION_BYTES = 12 << 10;
+
+    private static final int CONNECTIONS_MAX = 10_000;
+
     private final String key;
     private final String unit;
 
@@ -49,6 +57,17 @@ public enum Limit {
 
     private static long spare(long heapBytes) {
         return Math.max(heapBytes - NODE_BYTES, heapBytes / 4);
+    }
+
+    /// Returns the heap from which each limit on connected clients is derived. Together, these limits
+    /// and their reserves take about five times as much.
+    private static long working(long heapBytes) {
+        return heapBytes < SMALL_HEAP_BYTES ? heapBytes / 16 : spare(heapBytes);
+    }
+
+    /// Returns the default limit on the connections of a node with the given maximum heap.
+    public static int connectionsFor(long heapBytes) {
+        return Math.clamp(working(heapBytes) / CONNECTION_BYTES, 1, CONNECTIONS_MAX);
     }
 
     /// Returns the last part of the limit's configuration keys.

@@ -9,11 +9,13 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.RequestMemory;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.security.CertificateRequired;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.unary.UnaryMethods;
+import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.StreamWarnings;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.raft.connections.ConnectionCount;
@@ -116,7 +118,8 @@ public final class ClientPort {
             this.limits = limits;
             this.count =
                     new ConnectionCount(
-                            "client port", limits.connections(), limits.connectionsBound());
+                            "client port", limits.connections(), limits.connectionsBound(),
+ channel -> ClientId.at("", ClientAddresses.of(channel.remoteAddress())));
             this.failedHandshakes = failedHandshakes;
             this.endpoints = endpoints;
             this.fastPath = fastPath;
@@ -168,14 +171,16 @@ public final class ClientPort {
             return settled;
         }
 
-        /// Counts a connection against its tenant once its TLS handshake is done.
+        /// Counts a connection against its client and its tenant once its TLS handshake is done.
         ///
-        /// @return false if the tenant has too many
+        /// @return false if either has too many
         boolean assign(Channel channel, SSLSession session) {
             Attributes settled = ready(GrpcTransport.attributes(channel, session));
             terminated(settled);
             String owner = settled.get(TenantAdmission.CONNECTION_OWNER);
-            return owner == null || count.assign(channel, owner);
+            Supplier<ClientId> client = settled.get(TenantAdmission.CLIENT_OF);
+            return (client == null || count.identify(channel, client.get()))
+                    && (owner == null || count.assign(channel, owner));
         }
 
         void terminated(Attributes transport) {

@@ -23,6 +23,7 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
+import java.time.Duration;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +42,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     private static final Status TOO_SLOW =
             Status.DEADLINE_EXCEEDED.withDescription("lattice: request body timed out");
 
+    private static final Duration BACKLOG_PAUSE = Duration.ofMillis(200);
+
     private final ClientPort.Connections port;
     private final Http2ConnectionHandler http2;
     private final @Nullable SSLSession session;
@@ -49,7 +52,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
     /// The open non-gRPC requests, by stream ID.
     private final IntObjectMap<Http2Request> open = new IntObjectHashMap<>(4);
 
-    /// The gRPC calls whose clients are still sending.
+    /// The gRPC calls whose clients are still sending, and all streams of requests.
     private final IntObjectMap<GrpcRequest> arriving = new IntObjectHashMap<>(4);
 
     private @Nullable Attributes attributes;
@@ -222,11 +225,18 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             return padding + request.data(data, endOfStream);
         }
         GrpcRequest call = arriving.get(streamId);
-        if (call == null || endOfStream) {
+        if (call == null && http2.connection().stream(streamId) == null) {
+            // The fast path has passed on the headers with this frame, and they were refused.
+            return padding + data.readableBytes();
+        }
+        if (call == null || (endOfStream && !call.isStreaming())) {
             arrived(streamId);
             return super.onDataRead(ctx, streamId, data, padding, endOfStream);
         }
         call.add(data);
+        if (endOfStream) {
+            call.endStream();
+        }
         Status full = call.claim();
         if (full != null) {
             refuse(ctx, streamId, full);
@@ -239,15 +249,41 @@ final class Http2Requests extends Http2FrameListenerDecorator {
                             port.limits().body(),
                             () -> refuse(ctx, streamId, TOO_SLOW));
         }
-        if (!call.keepsFrames()) {
-            return super.onDataRead(ctx, streamId, data, padding, false);
-        }
-        // gRPC keeps the frame, and a small one must not keep the buffer that it was read into.
+        // gRPC may keep the frame, and a small one must not keep the buffer that it was read into.
         ByteBuf copy = ctx.alloc().directBuffer(data.readableBytes()).writeBytes(data);
+        int consumed;
         try {
-            return super.onDataRead(ctx, streamId, copy, padding, false);
+            consumed = super.onDataRead(ctx, streamId, copy, padding, endOfStream);
         } finally {
             copy.release();
+        }
+        if (call.isStreaming()) {
+            countBacklog(ctx, streamId);
+        }
+        return consumed;
+    }
+
+    /// Claims memory for the requests of a stream that its service has not read, or ends the stream.
+    /// gRPC does not report when the service reads on, so a backlog is counted again until it is gone.
+    private void countBacklog(ChannelHandlerContext ctx, int streamId) {
+        GrpcRequest call = arriving.get(streamId);
+        Http2Stream stream = http2.connection().stream(streamId);
+        if (call == null || stream == null) {
+            return;
+        }
+        boolean counts = call.setBacklog(http2.decoder().flowController().unconsumedBytes(stream));
+        Status full = call.claim();
+        if (full != null) {
+            refuse(ctx, streamId, full);
+        } else if (counts && !call.deadline().isSet()) {
+            call.deadline()
+                    .set(
+                            ctx.channel().eventLoop(),
+                            BACKLOG_PAUSE,
+                            () -> {
+                                call.deadline().clear();
+                                countBacklog(ctx, streamId);
+                            });
         }
     }
 

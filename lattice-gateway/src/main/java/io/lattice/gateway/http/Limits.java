@@ -4,7 +4,8 @@ import java.time.Duration;
 
 /// The connection, time and size limits of the client port.
 ///
-/// @param connections the maximum number of open connections; further ones are closed at once
+/// @param connections the maximum number of open connections; further ones are closed at once, unless their
+///     client has few
 /// @param idle a connection without a request is closed after this time
 /// @param handshake the timeout for the TLS handshake and HTTP/2 preface, or for the headers of an
 ///     HTTP/1.1 request

@@ -163,5 +163,30 @@ class PoolTest {
             assertThat(limit.defaultFor(6L << 30)).isGreaterThan(5_000_000);
         }
         assertThat(Limit.STREAMS.defaultFor(1L << 30)).isGreaterThan(15_000);
+        assertThat(Limit.connectionsFor(256L << 20)).isEqualTo(10_000);
+    }
+
+    /// The sizes are those of the live heap of a node whose pools were filled one after another.
+    @ParameterizedTest
+    @ValueSource(longs = {96 << 20, 128 << 20})
+    void allDefaultsFitASmallHeapTogether(long heap) {
+        Map<Limit, Integer> bytesOfOne =
+                Map.of(
+                        Limit.CALLS, 7_000,
+                        Limit.STREAMS, 5_000,
+                        Limit.WATCHERS, 450,
+                        Limit.LEASES, 120,
+                        Limit.KEEPALIVES, 310,
+                        Limit.WAITERS, 7_000,
+                        Limit.AUTH_BYTES, 1,
+                        Limit.TOKENS, 300);
+        long ofClients = Limit.connectionsFor(heap) * 15_000L;
+        for (var each : bytesOfOne.entrySet()) {
+            ofClients += each.getKey().defaultFor(heap) * each.getValue();
+        }
+        long node = 25 << 20;
+        long requests = heap / 4 * 3 / 4;
+
+        assertThat(node + (ofClients + requests) * 9 / 8).isLessThan(heap * 7 / 8);
     }
 }

@@ -1,5 +1,7 @@
 package io.lattice.raft.connections;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.netty.channel.Channel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -8,14 +10,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Counts and limits the open connections of one port, in total and for each owner (the client that
-/// a connection is attributed to). Rejected connections are logged at a limited rate. Thread-safe.
+/// Counts and limits the open connections of one port, in total and for each owner (the tenants that
+/// a connection is attributed to). A port that tells its clients apart still admits those that have few
+/// connections when a limit is reached ([FairReserve]). Rejected connections are logged at a limited
+/// rate. Thread-safe.
 public final class ConnectionCount {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionCount.class);
     private static final long REPORT_NANOS = Duration.ofSeconds(10).toNanos();
@@ -29,22 +33,34 @@ public final class ConnectionCount {
     private final String port;
     private final int max;
     private final String bound;
-    private final AtomicInteger open = new AtomicInteger();
+    private final Function<Channel, ?> clients;
     private final AtomicLong refused = new AtomicLong();
     private final AtomicLong reportedNanos = new AtomicLong(System.nanoTime() - REPORT_NANOS);
 
     /// Guarded by this.
     private final Map<String, Integer> byOwner = new HashMap<>();
 
+    /// The client of each open connection, and the number of each client's connections. Guarded by this.
+    private final Map<Channel, Object> clientOf = new HashMap<>();
+
+    private final Multiset<Object> byClient = HashMultiset.create();
+
     /// When each unfinished TLS handshake began, oldest first. Guarded by this.
     private final SequencedMap<Channel, Long> handshakes = new LinkedHashMap<>();
+
+    /// Creates the counter of a port that counts all connections as those of one client.
+    public ConnectionCount(String port, int max, String bound) {
+        this(port, max, bound, _ -> port);
+    }
 
     /// Creates the counter of one port.
     ///
     /// @param port the port's name in log messages
     /// @param max the maximum number of open connections
     /// @param bound what determines that maximum, for log messages
-    public ConnectionCount(String port, int max, String bound) {
+    /// @param clients returns the client of a connection that has just been accepted
+    public ConnectionCount(String port, int max, String bound, Function<Channel, ?> clients) {
+        this.clients = clients;
         this.port = port;
         this.max = max;
         this.bound = bound;
@@ -57,17 +73,63 @@ public final class ConnectionCount {
         for (Channel stalled : takeStalledHandshakes()) {
             var _ = stalled.close();
         }
-        if (open.incrementAndGet() > max) {
-            open.decrementAndGet();
-            refused(
-                    channel,
-                    () ->
-                            "%d connections are open, which is the most that %s allows"
-                                    .formatted(max, bound));
-            return false;
+        Object client = clients.apply(channel);
+        boolean allowed;
+        synchronized (this) {
+            attribute(channel, client);
+            allowed = fits(channel, max, clientOf.size());
+            if (!allowed) {
+                leave(channel);
+            }
         }
-        channel.closeFuture().addListener(closed -> open.decrementAndGet());
-        return true;
+        if (allowed) {
+            channel.closeFuture().addListener(closed -> leave(channel));
+        } else {
+            refusedAsFull(channel);
+        }
+        return allowed;
+    }
+
+    /// Counts an admitted connection for the client that its TLS handshake has shown.
+    ///
+    /// @return false if the limit is reached, and that client has too many connections
+    public boolean identify(Channel channel, Object client) {
+        boolean allowed;
+        synchronized (this) {
+            if (!clientOf.containsKey(channel)) {
+                return false;
+            }
+            attribute(channel, client);
+            allowed = fits(channel, max, clientOf.size());
+        }
+        if (!allowed) {
+            refusedAsFull(channel);
+        }
+        return allowed;
+    }
+
+    private synchronized void attribute(Channel channel, Object client) {
+        leave(channel);
+        clientOf.put(channel, client);
+        byClient.add(client);
+    }
+
+    private synchronized void leave(Channel channel) {
+        byClient.remove(clientOf.remove(channel));
+    }
+
+    /// Returns whether a connection may stay if it takes the count for a limit to `total`.
+    private synchronized boolean fits(Channel channel, long limit, long total) {
+        return total <= limit
+                || FairReserve.admits(limit, total - limit, byClient.count(clientOf.get(channel)));
+    }
+
+    private void refusedAsFull(Channel channel) {
+        refused(
+                channel,
+                () ->
+                        "%d connections are open, which is the most that %s allows"
+                                .formatted(max, bound));
     }
 
     /// Records that a connection has begun its TLS handshake. Such connections have no owner yet,
@@ -89,7 +151,7 @@ public final class ConnectionCount {
         List<Channel> stalled = new ArrayList<>();
         long now = System.nanoTime();
         while (!handshakes.isEmpty()
-                && handshakes.size() > (long) HELD_PER_FREE * (max - open.get() + stalled.size())
+                && handshakes.size() > (long) HELD_PER_FREE * (max - open() + stalled.size())
                 && now - handshakes.firstEntry().getValue() > HANDSHAKE_NANOS) {
             stalled.add(handshakes.pollFirstEntry().getKey());
         }
@@ -106,7 +168,10 @@ public final class ConnectionCount {
         boolean allowed;
         synchronized (this) {
             held = byOwner.getOrDefault(owner, 0);
-            allowed = held == 0 || held < (long) HELD_PER_FREE * (max - open.get());
+            long left = Math.max(0, max - (open() - 1 - held));
+            allowed =
+                    held == 0
+                            || fits(channel, left * HELD_PER_FREE / (HELD_PER_FREE + 1), held + 1);
             if (allowed) {
                 byOwner.put(owner, held + 1);
             }
@@ -142,7 +207,7 @@ public final class ConnectionCount {
     }
 
     /// Returns the number of open connections.
-    public int open() {
-        return open.get();
+    public synchronized int open() {
+        return clientOf.size();
     }
 }

@@ -1,5 +1,6 @@
 package io.lattice.server.config;
 
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.SignMethod;
@@ -162,7 +163,7 @@ final class ConfigAssembler {
                 settings.getOrDefault(ConfigKeys.GRPC_MAX_TLS_VERSION),
                 orElse(settings.get(ConfigKeys.GRPC_CIPHER_SUITES), List.of()),
                 settings.getOrDefault(ConfigKeys.GRPC_TLS_RULES_FOR_PEERS),
-                settings.getOrDefault(ConfigKeys.GRPC_MAX_CONNECTIONS),
+                orElse(settings.get(ConfigKeys.GRPC_MAX_CONNECTIONS), Limit.connectionsFor(Runtime.getRuntime().maxMemory())),
                 settings.getOrDefault(ConfigKeys.GRPC_IDLE_TIMEOUT),
                 new ClientRules(
                         settings.getOrDefault(ConfigKeys.GRPC_JSON_GATEWAY),

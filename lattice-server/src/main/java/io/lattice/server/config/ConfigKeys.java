@@ -3,6 +3,7 @@ package io.lattice.server.config;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Capacity;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.AddressCheck;
@@ -194,8 +195,7 @@ final class ConfigKeys {
                                     Pattern.compile(String.join("|", CipherSuites.SOUND)),
                                     "one of " + String.join(", ", CipherSuites.SOUND))));
     static final ConfigKey<Integer> GRPC_MAX_CONNECTIONS =
-            ConfigKey.withDefault(
-                    "listeners.grpc.max_connections", ValueType.int32(1, 1_000_000), 10_000);
+            ConfigKey.optional("listeners.grpc.max_connections", ValueType.int32(1, 1_000_000));
     static final ConfigKey<Duration> GRPC_IDLE_TIMEOUT =
             ConfigKey.withDefault(
                     "listeners.grpc.idle_timeout_ms",

@@ -9,6 +9,7 @@ import io.lattice.gateway.rpc.CheckedRequests;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsFiles;
 import io.lattice.gateway.security.TlsReloader;
+import io.lattice.raft.connections.FairReserve;
 import io.lattice.raft.connections.OpenFiles;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -105,7 +106,7 @@ final class ClientPortMapping {
                         * StoreOptions.shared(
                                         stores, files.tables(), config.limits().storeThreads())
                                 .maxOpenFiles();
-        int possible = files.clients(OpenFiles.openNow(), tables);
+        int possible = (int) FairReserve.limitWithin(files.clients(OpenFiles.openNow(), tables));
         int configured = config.grpc().maxConnections();
         if (possible < configured) {
             LOG.warn(

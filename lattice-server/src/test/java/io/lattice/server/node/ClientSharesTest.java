@@ -7,8 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Attributes;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
 import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.rpc.Responses;
@@ -39,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class ClientSharesTest {
     private static final int LIMIT = 8;
+    private static final int BURST = 5_000;
     private static final String LIMITS =
             """
             [limits]
@@ -79,6 +83,7 @@ final class ClientSharesTest {
         ManagedChannel channel =
                 NettyChannelBuilder.forAddress("127.0.0.1", port)
                         .usePlaintext()
+                        .flowControlWindow(64 << 10)
                         .localSocketPicker(
                                 new NettyChannelBuilder.LocalSocketPicker() {
                                     @Override
@@ -98,6 +103,34 @@ final class ClientSharesTest {
                 .of(limit)
                 .of(context.tenants().get().defaultTenant().keyspace())
                 .used();
+    }
+
+    private long requestBytes() {
+        return node.parts().clientPort().requestMemory().heldBytes();
+    }
+
+    @Test
+    void requestsThatAStreamHasNotReadCountUntilTheyAreRead() throws Exception {
+        Responses<WatchResponse> responses = new Responses<>();
+        ClientCall<WatchRequest, WatchResponse> call =
+                from("127.0.0.1").newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        responses.onNext(response);
+                    }
+                },
+                new Metadata());
+
+        // The refusals are long, so they soon fill the window of a client that does not read.
+        for (int i = 0; i < BURST; i++) {
+            call.sendMessage(WATCH);
+        }
+
+        await().until(() -> requestBytes() > 20_000);
+        call.request(BURST);
+        await().until(() -> responses.unread() == BURST && requestBytes() == 0);
     }
 
     @Test
