@@ -118,8 +118,11 @@ public final class ClientPort {
             this.limits = limits;
             this.count =
                     new ConnectionCount(
-                            "client port", limits.connections(), limits.connectionsBound(),
- channel -> ClientId.at("", ClientAddresses.of(channel.remoteAddress())));
+                            "client port",
+                            limits.connections(),
+                            limits.connectionsBound(),
+                            channel ->
+                                    ClientId.at("", ClientAddresses.of(channel.remoteAddress())));
             this.failedHandshakes = failedHandshakes;
             this.endpoints = endpoints;
             this.fastPath = fastPath;

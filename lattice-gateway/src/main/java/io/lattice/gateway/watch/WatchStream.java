@@ -64,6 +64,10 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
     private boolean readingHistory;
     private boolean retrying;
     private boolean pumping;
+
+    /// Whether [#pump] has made gRPC deliver a request, whose response it has not sent.
+    private boolean readWhilePumping;
+
     private boolean awaitsTurn;
     private boolean ended;
 
@@ -124,6 +128,7 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
         thread.run(() -> {
             if (!ended) {
                 guarded(() -> requests.add(request));
+                readWhilePumping |= pumping;
                 pump();
             }
         });
@@ -159,6 +164,10 @@ public final class WatchStream implements StreamObserver<WatchRequest> {
             }
         });
         pumping = false;
+        if (readWhilePumping) {
+            readWhilePumping = false;
+            thread.later(this::pump);
+        }
         if (!ended) {
             untaken.update(
                     call.isReady(),

@@ -163,7 +163,9 @@ final class ConfigAssembler {
                 settings.getOrDefault(ConfigKeys.GRPC_MAX_TLS_VERSION),
                 orElse(settings.get(ConfigKeys.GRPC_CIPHER_SUITES), List.of()),
                 settings.getOrDefault(ConfigKeys.GRPC_TLS_RULES_FOR_PEERS),
-                orElse(settings.get(ConfigKeys.GRPC_MAX_CONNECTIONS), Limit.connectionsFor(Runtime.getRuntime().maxMemory())),
+                orElse(
+                        settings.get(ConfigKeys.GRPC_MAX_CONNECTIONS),
+                        Limit.connectionsFor(Runtime.getRuntime().maxMemory())),
                 settings.getOrDefault(ConfigKeys.GRPC_IDLE_TIMEOUT),
                 new ClientRules(
                         settings.getOrDefault(ConfigKeys.GRPC_JSON_GATEWAY),
