@@ -4,6 +4,7 @@ import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.terminal.RestrictionText;
 import io.lattice.proto.admin.RestrictClientRequest;
 import io.lattice.proto.admin.RestrictionList;
+import io.lattice.proto.admin.RestrictionStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -38,11 +39,13 @@ abstract class ClientRestrictCommand extends ClientChangeCommand {
                         .build();
         RestrictionList result = cluster.admin(admin -> admin.restrictClient(request));
         String state =
-                result.getClientsList().stream()
-                        .filter(restriction -> restriction.getClient().equals(client()))
-                        .map(RestrictionText::of)
-                        .findAny()
-                        .orElse("no longer restricted, because the time has passed already");
+                RestrictionText.of(
+                        RestrictionStatus.newBuilder()
+                                .setBlocked(request.getBlocked())
+                                .setRequestsPerSecond(request.getRequestsPerSecond())
+                                .setBytesPerSecond(request.getBytesPerSecond())
+                                .setRemainingSeconds(request.getSeconds())
+                                .build());
         report(
                 result,
                 client().contains(" at ")

@@ -141,7 +141,8 @@ class RestrictedClientTest {
     }
 
     private void aBlockEndsByItself() {
-        assertThat(lattice("client block 127.0.0.1 --for=1s").orThrow().out()).contains(HOST);
+        assertThat(lattice("client block 127.0.0.1 --for=1s").orThrow().out())
+                .contains("is blocked for 1s");
 
         grown.await("the block has ended", () -> putOnEachNode().stream().allMatch(OK::equals));
         assertThat(
