@@ -7,6 +7,7 @@ import io.lattice.cli.terminal.ShellText;
 import io.lattice.cli.terminal.Table;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.StandaloneManifest;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.admin.RestrictionStatus;
 import io.lattice.proto.console.ClusterViewOrBuilder;
 import io.lattice.proto.console.Finding;
@@ -288,7 +289,7 @@ final class Findings {
         if (!answer.given() || failure == null || down.contains(answer.node())) {
             return;
         }
-        String text = "There is no report from %s.".formatted(answer.describe());
+        String text = "There is no report from %s.".formatted(Sentences.clause(answer.describe()));
         if (failure.hasCode(Status.Code.UNIMPLEMENTED)) {
             findings.warning(text, "Finish the upgrade.");
         } else if (failure.is(Refusal.NOT_FOR_LEARNER)) {

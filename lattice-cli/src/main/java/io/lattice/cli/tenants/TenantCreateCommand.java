@@ -31,6 +31,8 @@ final class TenantCreateCommand extends AdminCommand {
 
     @Mixin private TenantOptions options = new TenantOptions();
 
+    @Mixin private NewIdentities identities = new NewIdentities();
+
     @Option(
             names = "--keep-data",
             description =
@@ -58,6 +60,7 @@ final class TenantCreateCommand extends AdminCommand {
                         .setEmpty(empty)
                         .setRequestId(UUID.randomUUID().toString())
                         .build();
+        var _ = identities.check(cluster, tenant, request.getSettings().getIdentities());
         TenantStatus created = cluster.admin(admin -> admin.createTenant(request));
         say(
                 created,

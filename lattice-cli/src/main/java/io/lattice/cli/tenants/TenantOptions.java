@@ -56,7 +56,7 @@ final class TenantOptions {
     @Option(
             names = "--stored-bytes",
             paramLabel = "SIZE",
-            converter = Sizes.class,
+            converter = Quota.class,
             description = "The storage quota, such as 1GiB. 0 means no limit.")
     private @Nullable Long storedBytes;
 
@@ -120,6 +120,22 @@ final class TenantOptions {
             paramLabel = "N",
             description = "Keep this many revisions, and compact older ones. 0 turns this off.")
     private @Nullable Long keepRevisions;
+
+    /// Reads a storage quota. A number that lacks its unit would stop the tenant's writes at once.
+    static final class Quota implements CommandLine.ITypeConverter<Long> {
+        private static final long BYTES_MIN = 1024;
+
+        @Override
+        public Long convert(String text) {
+            long bytes = new Sizes().convert(text);
+            if (bytes > 0 && bytes < BYTES_MIN) {
+                throw new CommandLine.TypeConversionException(
+                        "expected 0, or a size of at least 1KiB such as 8GiB, but got \"%s\""
+                                .formatted(text));
+            }
+            return bytes;
+        }
+    }
 
     /// Reads a duration.
     static final class Times implements CommandLine.ITypeConverter<Duration> {

@@ -2,6 +2,7 @@ package io.lattice.cli.tenants;
 
 import io.lattice.cli.client.EtcdClient;
 import io.lattice.cp.document.NameDistance;
+import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.admin.TenantStatus;
 import io.lattice.proto.admin.UpdateTenantRequest;
 import io.lattice.server.placement.AccessChanges;
@@ -28,6 +29,8 @@ final class TenantSetCommand extends AdminCommand {
     private String tenant = "";
 
     @Mixin private TenantOptions options = new TenantOptions();
+
+    @Mixin private NewIdentities identities = new NewIdentities();
 
     @Option(
             names = "--add-identity",
@@ -80,11 +83,25 @@ final class TenantSetCommand extends AdminCommand {
             throw misused(
                     "there is nothing to change. Pass at least one setting, such as --stored-bytes, or --reset.");
         }
+        List<String> before =
+                identities.check(
+                        cluster,
+                        tenant,
+                        request.getSettings().getIdentities().toBuilder()
+                                .addAllCertificates(added)
+                                .build());
         TenantStatus status = cluster.admin(admin -> admin.updateTenant(request.build()));
         List<String> listed = status.getDocument().getIdentities().getCertificatesList();
         if (!listed.containsAll(added) || !Collections.disjoint(listed, removed)) {
             throw new IOException(
                     "the identities were not changed, because the node runs a version without --add-identity and --remove-identity. Finish the upgrade, or give the whole list with --identity.");
+        }
+        for (String identity : before) {
+            if (!listed.contains(identity) && !removed.contains(identity)) {
+                err().printf(
+                                "lattice: warning: %1$s can no longer use tenant %2$s, because --identity replaces the whole list. To give its access back, run `lattice tenant set %2$s --add-identity %1$s`.%n",
+                                VisibleText.line(identity), tenant);
+            }
         }
         if (AccessChanges.changesIdentities(request.build())) {
             AccessWarnings.ofUnconfirmed(cluster, err());

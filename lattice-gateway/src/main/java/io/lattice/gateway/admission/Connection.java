@@ -146,13 +146,13 @@ final class Connection {
         Rights rights = rights(tenants);
         boolean unlisted = rights.permitted().isEmpty() && !rights.listedAdministrator();
         if (unlisted && client.isIn(tenants.access().reserved())) {
-            return "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list.";
+            return "the client certificate belongs to a tenant that exists only in the backup, and not in this cluster. An administrator must restore that tenant, or list the certificate for a tenant with `lattice tenant set NAME --add-identity`.";
         }
         if (unlisted && tenants.revokes(client.identities())) {
-            return "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant.";
+            return "the identity of the client certificate has been revoked. Use a certificate whose identity is listed for your tenant. If you are an administrator, check this node's admin.identities.";
         }
         if (unlisted && !rules.isOpen(tenants.access())) {
-            return "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --identity`, together with the tenant's other identities, because that option replaces the list."
+            return "this client has no certificate that is listed for a tenant, and other clients are refused because %s. Use a listed certificate, or ask an administrator to list yours with `lattice tenant set NAME --add-identity`."
                     .formatted(
                             rules.defaultTenantOpen()
                                     ? "the cluster is closed"

@@ -137,6 +137,27 @@ class ClosedClusterTest {
     }
 
     @Test
+    void anIdentityThatWouldLeadElsewhereIsRefusedAndADroppedOneIsNamed() {
+        customer("taken");
+
+        assertThat(operator.lattice("tenant create twin --identity=taken").err())
+                .contains("tenant taken already lists the identity taken", "--share");
+        operator.lattice("cluster close --admin=operator,client,aide").orThrow();
+        assertThat(operator.lattice("tenant create twin --identity=aide").err())
+                .contains("the identity aide is an administrator's");
+        operator.lattice("cluster close --admin=operator,client").orThrow();
+        assertThat(operator.lattice("tenant create twin --identity=a,b").err())
+                .contains("would be a single identity");
+        assertThat(operator.lattice("tenant create twin --stored-bytes=8").err())
+                .contains("at least 1KiB");
+        assertThat(operator.lattice("tenant list").orThrow().out()).doesNotContain("twin");
+
+        operator.lattice("tenant create twin --identity=taken --share").orThrow();
+        assertThat(operator.lattice("tenant set twin --identity=twin").orThrow().err())
+                .contains("taken can no longer use tenant twin");
+    }
+
+    @Test
     void aReplacedAdministratorIsRevoked() {
         Certified deputy = Certified.issue(grown, "deputy");
         operator.lattice("cluster close --admin=operator,client,deputy").orThrow();

@@ -72,6 +72,11 @@ public final class AccessChanges {
 
     /// Takes a closing back.
     public AccessStatus open(Admitted caller) throws InterruptedException {
+        if (!caller.rules().defaultTenantOpen()) {
+            throw ClusterCatalog.refusal(
+                    Status.FAILED_PRECONDITION,
+                    "cannot open the cluster, because this node's configuration keeps it closed. First remove tenants.default_tenant_open = false from every node's configuration, and restart the nodes one at a time.");
+        }
         var _ = catalog.store((draft, _) -> open(draft));
         Set<String> unconfirmed = catalog.announce();
         return status(caller).addAllUnconfirmedNodes(unconfirmed).build();
@@ -148,7 +153,8 @@ public final class AccessChanges {
         } else if (!caller.rules().isOpen(access)) {
             status.setState(AccessStatus.State.CLOSED);
         }
-        return status.addAllAdministrators(new TreeSet<>(access.administrators()))
+        return status.setDefaultTenant(defaultTenant)
+                .addAllAdministrators(new TreeSet<>(access.administrators()))
                 .addAllConfiguredAdministrators(new TreeSet<>(caller.rules().identities()))
                 .addAllRevoked(new TreeSet<>(Sets.difference(access.revoked(), access.reserved())))
                 .addAllReserved(new TreeSet<>(access.reserved()));

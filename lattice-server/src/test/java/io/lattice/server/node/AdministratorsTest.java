@@ -21,6 +21,7 @@ import io.lattice.gateway.security.TlsFiles;
 import io.lattice.proto.admin.AccessStatus;
 import io.lattice.proto.admin.AdminGrpc;
 import io.lattice.proto.admin.CloseClusterRequest;
+import io.lattice.proto.admin.OpenClusterRequest;
 import io.lattice.proto.admin.TenantProblem;
 import io.lattice.proto.authpb.UserAddOptions;
 import io.lattice.proto.etcdserverpb.AuthEnableRequest;
@@ -92,6 +93,10 @@ final class AdministratorsTest {
             defragment(operator);
             defragment(operatorInAcme);
             range(operator);
+            assertThatThrownBy(() ->
+                            AdminGrpc.newBlockingStub(operator)
+                                    .openCluster(OpenClusterRequest.getDefaultInstance()))
+                    .hasMessageContaining("configuration keeps it closed");
             assertThatThrownBy(() -> range(operatorInAcme)).hasMessageContaining("may not use");
             for (String name : List.of("listed", "acme")) {
                 Channel client = connect(name);
