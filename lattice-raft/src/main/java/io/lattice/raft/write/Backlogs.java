@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by the proposer's lock, except for [#hasHeavyClient].
 final class Backlogs {
-    /// About 100 small puts, or 200 KiB, in the units of [CommandQueue.Pending#cost].
+    /// About 120 small puts, or 200 KiB, in the units of [CommandQueue.Pending#cost].
     static final long SHARE_MIN = 4_500;
 
     private static final long HEAVY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -31,6 +31,8 @@ final class Backlogs {
     /// The least share is worth its batch if a batch of one command takes at most this long.
     private static final long QUICK_BATCH_NANOS = TimeUnit.MICROSECONDS.toNanos(1_500);
 
+    private static final int ALONE_SHARES = 2;
+
     /// Further clients count as light, and are not remembered.
     private static final int CLIENTS_MAX = 4_096;
 
@@ -40,10 +42,14 @@ final class Backlogs {
     /// A client that was light when this was last checked.
     private @Nullable Client witness;
 
+    /// The process whose proposal has named a heavy client most recently.
+    private long heavyOrigin;
+
     // These are System.nanoTime values.
     private final long createdNanos;
     private volatile long heavyUntil;
     private long shortUntil;
+    private long severalNodesUntil;
     private long hintDue;
     private long sweepDue;
 
@@ -61,14 +67,21 @@ final class Backlogs {
         createdNanos = nowNanos;
         heavyUntil = nowNanos;
         shortUntil = nowNanos;
+        severalNodesUntil = nowNanos;
         hintDue = nowNanos;
         sweepDue = nowNanos;
     }
 
-    /// Returns the work that one client may add to a short batch. It grows with the time that the disks
+    /// Returns the work beyond which a client has a backlog. It grows with the time that the disks
     /// and the network take for any batch, so that a heavy client keeps its part of the throughput.
     long share() {
         return SHARE_MIN * Math.max(QUICK_BATCH_NANOS, calmBatch.get()) / QUICK_BATCH_NANOS;
+    }
+
+    /// Returns the work that one client may add to a short batch. The shares of several nodes meet in one
+    /// entry, so the only node with a backlog may add more.
+    long batchShare(long nowNanos) {
+        return severalNodesUntil - nowNanos > 0 ? share() : ALONE_SHARES * share();
     }
 
     /// Records how long one of this node's batches took until it was applied.
@@ -114,6 +127,10 @@ final class Backlogs {
     /// Reads the hints in an entry that was applied.
     void applied(CommandBatch batch, long nowNanos) {
         for (Proposal proposal : batch.getProposalsList()) {
+            if (proposal.getHeavyClientsCount() > 0 && proposal.getOrigin() != heavyOrigin) {
+                heavyOrigin = proposal.getOrigin();
+                severalNodesUntil = nowNanos + HEAVY_NANOS;
+            }
             for (int i = 0; i < proposal.getHeavyClientsCount(); i++) {
                 noteBacklog(proposal.getHeavyClients(i), nowNanos);
             }

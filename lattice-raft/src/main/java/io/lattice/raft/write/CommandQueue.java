@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 /// Not thread-safe: guarded by the proposer's lock.
 final class CommandQueue {
     /// The cost of a command's call, apart from its operations and its bytes.
-    private static final int CALL_UNITS = 40;
+    private static final int CALL_UNITS = 32;
 
     private static final int BYTES_PER_UNIT = 44;
 
@@ -197,7 +197,10 @@ final class CommandQueue {
 
     private Predicate<Lane<Pending>> mayGo(Clients clients, long nowNanos) {
         long tenantMax = batches < otherActiveUntil ? Backlogs.SHARE_MIN : Long.MAX_VALUE;
-        long clientMax = backlogs.keepsEntriesShort(nowNanos) ? backlogs.share() : Long.MAX_VALUE;
+        long clientMax =
+                backlogs.keepsEntriesShort(nowNanos)
+                        ? backlogs.batchShare(nowNanos)
+                        : Long.MAX_VALUE;
         return lane ->
                 lane.isTenant()
                         ? lane.activeCost() < tenantMax

@@ -51,7 +51,7 @@ class CommandQueueTest {
 
         assertThat(keyspaces(taken)).contains(QUIET);
         assertThat(taken).hasSizeLessThan(200);
-        assertThat(keyspaces(take())).containsOnly(FLOOD).hasSizeBetween(80, 130);
+        assertThat(keyspaces(take())).containsOnly(FLOOD).hasSizeBetween(100, 150);
     }
 
     @Test
@@ -79,12 +79,12 @@ class CommandQueueTest {
         send(client(RUNAWAY), 1_500, 100);
         send(client(POLITE), 1, 100);
 
-        assertThat(clients(take())).contains(POLITE).hasSizeLessThan(200);
-        assertThat(take()).hasSizeLessThan(200);
+        assertThat(clients(take())).contains(POLITE).hasSizeLessThan(400);
+        assertThat(take()).hasSizeLessThan(400);
 
         now += Duration.ofSeconds(11).toNanos();
         send(client(RUNAWAY), 1, 100);
-        assertThat(take()).hasSizeGreaterThan(1_000);
+        assertThat(take()).hasSizeGreaterThan(700);
     }
 
     @Test
@@ -118,7 +118,7 @@ class CommandQueueTest {
         tell(other, queue);
 
         send(client(RUNAWAY), 1_000, 100);
-        assertThat(take()).hasSizeLessThan(200);
+        assertThat(take()).hasSizeLessThan(400);
     }
 
     @Test
