@@ -238,8 +238,9 @@ public final class GroupMember {
                         tls,
                         electionTimeoutMax,
                         guard,
+                        !log.found().isEmpty(),
                         () -> stopping);
-        this.leaving = new GroupLeaver(settings, host.identity(), log.folders(), members);
+        this.leaving = new GroupLeaver(settings, host.identity(), log.folders(), members, opening);
         this.absent =
                 new AbsentGroup(
                         settings,
@@ -285,6 +286,7 @@ public final class GroupMember {
                 this::group,
                 host.settings().writes().requestTimeout(),
                 this::formed,
+                stateMachine.history(),
                 () -> isOpen() ? host.load().get() : LoadReply.getDefaultInstance(),
                 this::onEarlierMember);
     }
@@ -342,7 +344,7 @@ public final class GroupMember {
     ///     again
     boolean open() throws IOException, InterruptedException {
         StopMark.requireNone(log.folders().log(), group.name());
-        if (opening.mayBeGone(log.wasPresent(), !log.found().isEmpty()) && giveUpIfGone()) {
+        if (opening.mayBeGone(log.wasPresent()) && giveUpIfGone()) {
             return false;
         }
         openDivision();
@@ -532,13 +534,13 @@ public final class GroupMember {
     }
 
     /// Asks the voters whether this node has been permanently removed from the group. Only a leader
-    /// that has confirmed its leadership reports a removal.
+    /// that has confirmed its leadership, and whose log continues this node's, reports a removal.
     ///
     /// @param wanted whether this node wants to be removed
     /// @param gone receives the leader's response if the node has been removed; runs on any thread,
     ///     possibly more than once
     public void askWhetherGone(boolean wanted, Consumer<LeaveReply> gone) {
-        leaving.ask(view.voters().current(), wanted, logId(), gone);
+        leaving.ask(group.name(), view.voters().current(), wanted, gone);
     }
 
     /// Moves this node's files of the group aside. The group must be closed.

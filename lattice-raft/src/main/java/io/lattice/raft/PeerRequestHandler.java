@@ -21,6 +21,7 @@ import io.lattice.raft.write.AllVotersAck;
 import io.lattice.raft.write.LocalDivision;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.keyspace.AgreedMembers;
+import io.lattice.statemachine.raft.TermHistory;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -38,6 +39,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
     private final Supplier<GroupSettings> group;
     private final Duration requestTimeout;
     private final Supplier<ProbeReply> formed;
+    private final TermHistory history;
     private final Supplier<LoadReply> load;
     private final Consumer<String> earlierMembers;
 
@@ -55,6 +57,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
             Supplier<GroupSettings> group,
             Duration requestTimeout,
             Supplier<ProbeReply> formed,
+            TermHistory history,
             Supplier<LoadReply> load,
             Consumer<String> earlierMembers) {
         this.handle = handle;
@@ -64,6 +67,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
         this.group = group;
         this.requestTimeout = requestTimeout;
         this.formed = formed;
+        this.history = history;
         this.load = load;
         this.earlierMembers = earlierMembers;
     }
@@ -184,6 +188,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
                 address ->
                         callback.accept(
                                 reply.toBuilder()
+                                        .setHistory(history.toBytes())
                                         .setRemoved(
                                                 !agreed.isEmpty()
                                                         && agreed.placeOf(nodeId, raftId, address)

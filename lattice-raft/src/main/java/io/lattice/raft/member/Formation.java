@@ -1,6 +1,7 @@
 package io.lattice.raft.member;
 
 import com.google.common.collect.Sets;
+import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
@@ -279,10 +280,8 @@ public final class Formation {
 
     /// The leader's response to a node that is permanently out of the Raft group.
     ///
-    /// @param removed whether the node was removed explicitly, as with `etcdctl member remove`
-    /// @param stored the index of the last entry that the leader has on disk; 0 if not reported
-    /// @param publicId the client-visible cluster id of the leader's log; 0 if not reported
-    record Gone(boolean removed, long stored, long publicId) {}
+    /// @param leader describes the leader's log
+    record Gone(LeaveReply reply, ProbeReply leader) {}
 
     /// Asks each other node once whether this node, which has a log, was permanently removed from
     /// the group. Only a leader that can prove its leadership confirms a removal.
@@ -300,11 +299,7 @@ public final class Formation {
             Optional<PeerReply> reply = ask(other.nodeId(), request);
             if (reply.isPresent() && reply.get().getLeave().getGone()) {
                 return probe(other.nodeId(), other)
-                        .map(leader ->
-                                new Gone(
-                                        reply.get().getLeave().getRemoved(),
-                                        leader.getStored(),
-                                        leader.getPublicId()));
+                        .map(leader -> new Gone(reply.get().getLeave(), leader));
             }
         }
         return Optional.empty();

@@ -3,6 +3,7 @@ package io.lattice.raft.member;
 import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.statemachine.storage.FileTrees;
@@ -11,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,22 +21,44 @@ import org.slf4j.LoggerFactory;
 /// Performs this node's side of leaving a Raft group. It asks the leader to confirm that the node
 /// was removed, and moves the node's log and store for that group aside, into a folder named
 /// `left`. Data that was only fetched during an unfinished join is deleted instead. Thread-safe.
-///
-/// @param folders the group's folders in the log directory
-/// @param members reaches the group's members by their Raft identities
-public record GroupLeaver(
-        NodeSettings settings, RaftIdentity identity, RaftFolders folders, PeerSender members) {
+public final class GroupLeaver {
     private static final Logger LOG = LoggerFactory.getLogger(GroupLeaver.class);
 
-    /// Asks the voters whether this node is permanently out of the group. Only a leader that proves
-    /// its leadership confirms that.
+    private final NodeSettings settings;
+    private final RaftIdentity identity;
+    private final RaftFolders folders;
+    private final PeerSender members;
+    private final RemovalCheck removals;
+
+    /// Whether the operator was told of a removal that this node does not believe.
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    /// Creates the leaver of one group.
     ///
+    /// @param folders the group's folders in the log directory
+    /// @param members reaches the group's members by their Raft identities
+    public GroupLeaver(
+            NodeSettings settings,
+            RaftIdentity identity,
+            RaftFolders folders,
+            PeerSender members,
+            GroupOpener opener) {
+        this.settings = settings;
+        this.identity = identity;
+        this.folders = folders;
+        this.members = members;
+        this.removals = opener.removals();
+    }
+
+    /// Asks the voters whether this node is permanently out of the group. Only a leader that proves
+    /// its leadership, and whose log [continues this node's][RemovalCheck], confirms that.
+    ///
+    /// @param group the group's name
     /// @param wanted whether this node wants to leave
-    /// @param logId the [id][Founders#logId] of this node's log
     /// @param gone receives the leader's response if the node is out; runs on any thread, possibly
     ///     more than once
     public void ask(
-            Collection<String> voters, boolean wanted, long logId, Consumer<LeaveReply> gone) {
+            String group, Collection<String> voters, boolean wanted, Consumer<LeaveReply> gone) {
         String self = identity.raftId();
         for (String voter : voters) {
             if (!voter.equals(self)) {
@@ -44,34 +69,49 @@ public record GroupLeaver(
                         PeerRequest.newBuilder().setLeave(request),
                         reply -> {
                             if (reply != null && reply.getLeave().getGone()) {
-                                ifOfLog(
-                                        voter,
-                                        wanted ? 0 : logId,
-                                        () -> gone.accept(reply.getLeave()));
+                                verify(group, voter, reply.getLeave(), gone);
                             }
                         });
             }
         }
     }
 
-    /// An emptied node may lead a cluster of its own at a voter's address. That cluster has never had this node, and says
-    /// nothing about its membership.
-    ///
-    /// @param logId 0 for any log
-    private void ifOfLog(String voter, long logId, Runnable action) {
-        if (logId == 0) {
-            action.run();
-            return;
-        }
+    /// Passes a leader's response on if it is to be believed. The check reads files, so it leaves the event loop.
+    private void verify(String group, String voter, LeaveReply reply, Consumer<LeaveReply> gone) {
         members.probe(
                 voter,
-                reply -> {
-                    if (reply != null
-                            && reply.hasProbe()
-                            && !PublicIds.differ(logId, reply.getProbe().getLogId())) {
-                        action.run();
+                probed -> {
+                    if (probed != null && probed.hasProbe()) {
+                        Thread.ofVirtual()
+                                .name("verify-removal")
+                                .start(() -> {
+                                    if (isBelieved(group, reply, probed.getProbe())) {
+                                        gone.accept(reply);
+                                    }
+                                });
                     }
                 });
+    }
+
+    private boolean isBelieved(String group, LeaveReply reply, ProbeReply leader) {
+        Optional<String> difference;
+        try {
+            difference = removals.difference(reply, leader);
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot check whether this node was removed from group {}, so it keeps its data and tries again. If this repeats, check this node's disk.",
+                    group,
+                    e);
+            return false;
+        }
+        if (difference.isPresent() && warned.compareAndSet(false, true)) {
+            LOG.warn(
+                    "{} leads group {} without this node, but that group was bootstrapped again or runs on other data: {}. This node keeps its data, which may be the only copy of some writes. Check the other members' directories, and run `lattice recover` here.",
+                    leader.getRaftId(),
+                    group,
+                    difference.get());
+        }
+        return difference.isEmpty();
     }
 
     /// Abandons this node's data of a group that is not open and of which the node is not a member.

@@ -1,7 +1,6 @@
 package io.lattice.raft.member;
 
 import io.lattice.raft.log.DirectoryException;
-import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.GroupSender;
@@ -46,6 +45,7 @@ public final class GroupOpener {
     private final RestoredState restored;
 
     private final Origin origin;
+    private final RemovalCheck removals;
 
     /// Null if the group begins with a restored state, which an operator has chosen.
     private final @Nullable BootstrapGuard guard;
@@ -68,6 +68,7 @@ public final class GroupOpener {
     /// @param electionTimeoutMax the maximum election timeout, which reflects the latency between
     ///     the nodes
     /// @param guard null for a group that needs none
+    /// @param hadEntries whether the log had entries when this process opened it
     /// @throws IOException if the state restored from a snapshot cannot be read
     public GroupOpener(
             NodeSettings settings,
@@ -78,6 +79,7 @@ public final class GroupOpener {
             @Nullable PeerTls tls,
             Duration electionTimeoutMax,
             @Nullable BootstrapGuard guard,
+            boolean hadEntries,
             BooleanSupplier stopping)
             throws IOException {
         this.settings = settings;
@@ -91,7 +93,19 @@ public final class GroupOpener {
         this.restored = group.get().restoredState(settings);
         this.origin = new Origin(restored.origin());
         this.guard = origin.isRestored() ? null : guard;
+        this.removals =
+                new RemovalCheck(
+                        identity.founders(),
+                        groupId.getUuid(),
+                        new RaftFolders(settings.walDirectory(), groupId.getUuid()).log(),
+                        hadEntries,
+                        origin);
         restored.addChecksums();
+    }
+
+    /// Returns the check that a removal from the group must pass.
+    RemovalCheck removals() {
+        return removals;
     }
 
     /// Returns the name of the restored state that the group starts or has started from on this
@@ -226,19 +240,18 @@ public final class GroupOpener {
             }
             // The leader does not report the removal if a new member has taken over the node id of
             // the leaving one.
-            if (gone.get().removed() || (left.fixed() && addressOf(settings.nodeId()) == null)) {
+            if (gone.get().reply().getRemoved()
+                    || (left.fixed() && addressOf(settings.nodeId()) == null)) {
                 throw DirectoryException.ofRemovedNode(
                         "%s was removed from the cluster (etcdctl member remove). To add it again as a new member, first move %s and %s aside."
                                 .formatted(
                                         self(), settings.walDirectory(), settings.dataDirectory()));
             }
-            return OptionalLong.of(gone.get().publicId());
+            return OptionalLong.of(gone.get().leader().getPublicId());
         }
     }
 
-    /// Describes the evidence that the other nodes have a different log than this node; empty if
-    /// there is none. A node that has joined does not know the founders. However, a leader of the
-    /// same log must have every entry that was ever committed in it.
+    /// Describes why the other nodes' log is not known to continue this node's; empty if it does.
     private Optional<String> difference(
             GroupSettings left, Formation formation, Formation.Gone gone)
             throws IOException, InterruptedException {
@@ -249,17 +262,7 @@ public final class GroupOpener {
                     "their group began with the members %s, and this node's with %s"
                             .formatted(anew, founders));
         }
-        long known = KnownIndex.read(new RaftFolders(settings.walDirectory(), left.id()).log());
-        long stored = gone.stored();
-        long publicId = identity.founders().publicId(left.id());
-        if (known > 0 && PublicIds.differ(publicId, gone.publicId())) {
-            return Optional.of("their group has another cluster ID, %x".formatted(gone.publicId()));
-        }
-        return stored > 0 && stored < known
-                ? Optional.of(
-                        "their log ends at entry %d, but this node's reached entry %d"
-                                .formatted(stored, known))
-                : Optional.empty();
+        return removals.difference(gone.reply(), gone.leader());
     }
 
     private Formation.Entry entry() throws InterruptedException {
@@ -312,8 +315,9 @@ public final class GroupOpener {
 
     /// Returns whether this node could have been removed from the group. That is possible if its
     /// log had entries, or if it has a log of which it is a founder.
-    public boolean mayBeGone(boolean hasLog, boolean hadEntries) {
-        return hadEntries || (hasLog && !identity.founders().of(group.get().id()).isEmpty());
+    public boolean mayBeGone(boolean hasLog) {
+        return removals.hadEntries()
+                || (hasLog && !identity.founders().of(group.get().id()).isEmpty());
     }
 
     /// Joins the group, and blocks until this node has its final role in it.

@@ -43,6 +43,11 @@ record Origin(String name) {
                         .isPresent();
     }
 
+    /// Returns whether this node loses no restored state if it joins the log of another node.
+    boolean isKeptBy(ProbeReply probe) {
+        return !isRestored() || probe.getRestored().equals(name) || isVariantOf(probe);
+    }
+
     /// Returns the cluster id that clients see for a log that starts with this state.
     long publicId(UUID group, List<String> founders, Collection<ProbeReply> others) {
         return etcd().map(EtcdOrigin::clusterId)
@@ -69,11 +74,7 @@ record Origin(String name) {
     /// Returns the reason why this node cannot join a group that others have founded; empty if it
     /// can. Joining would lose the restored state, unless the group started from that same state.
     Optional<String> conflict(Map<String, ProbeReply> founded, String group, Path directory) {
-        boolean fits =
-                !isRestored()
-                        || founded.isEmpty()
-                        || founded.values().stream()
-                                .anyMatch(it -> it.getRestored().equals(name) || isVariantOf(it));
+        boolean fits = founded.isEmpty() || founded.values().stream().anyMatch(this::isKeptBy);
         return fits
                 ? Optional.empty()
                 : Optional.of(

@@ -21,7 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Remembers a few committed entries of each term, also after the Raft log has been purged: the term's first entry, its
-/// last one, and the checksum of its first proposal. A leader sends them with a snapshot.
+/// last one, and the checksum of its first proposal. A leader sends them with a snapshot, and to a node
+/// that is not among its members.
 ///
 /// Raft guarantees that a leader has all committed entries. That fails if a majority is put back from older disk images. Its
 /// history then contradicts that of the remaining member: a term ends earlier, or it begins with another proposal, which
@@ -68,16 +69,28 @@ public final class TermHistory {
     /// The latest term whose first proposal has a mark. Used by the apply thread.
     private long checksummedTerm;
 
-    /// Reads the marks of earlier processes.
-    ///
-    /// @param lastIndex the last index in the log or the state. Later entries were lost with the power, and are forgotten
-    synchronized void open(Path logFolder, long lastIndex) throws IOException {
-        Path stored = logFolder.resolve(FILE);
+    /// Returns the history that is stored beside a log, for comparisons only.
+    public static TermHistory read(Path logFolder) throws IOException {
+        TermHistory history = new TermHistory();
+        history.marks = marksIn(logFolder.resolve(FILE));
+        return history;
+    }
+
+    private static NavigableMap<Long, Mark> marksIn(Path stored) throws IOException {
         byte[] content = FileTrees.read(stored);
         NavigableMap<Long, Mark> read = new TreeMap<>();
         for (Mark mark : decode(content == null ? new byte[0] : content)) {
             read.put(mark.index(), mark);
         }
+        return read;
+    }
+
+    /// Reads the marks of earlier processes.
+    ///
+    /// @param lastIndex the last index in the log or the state. Later entries were lost with the power, and are forgotten
+    synchronized void open(Path logFolder, long lastIndex) throws IOException {
+        Path stored = logFolder.resolve(FILE);
+        NavigableMap<Long, Mark> read = marksIn(stored);
         if (read.higherKey(lastIndex) != null) {
             read.tailMap(lastIndex, false).clear();
             FileTrees.replace(stored, encode(List.copyOf(read.values())));
@@ -130,8 +143,17 @@ public final class TermHistory {
     /// @param term the term of a further committed entry, which may not be applied yet; 0 if there is none
     /// @param index the index of that entry
     public @Nullable String contradiction(Message request, long term, long index) {
+        return contradiction(marksOf(request), term, index);
+    }
+
+    /// Like [#contradiction(Message, long, long)], for the result of a leader's [#toBytes].
+    public @Nullable String contradiction(ByteString history, long term, long index) {
+        return contradiction(decode(history.toByteArray()), term, index);
+    }
+
+    private @Nullable String contradiction(List<Mark> history, long term, long index) {
         Mark committed = term == 0 ? null : new Mark(index, term, NO_CHECKSUM);
-        for (Mark theirs : marksOf(request)) {
+        for (Mark theirs : history) {
             String found = contradiction(theirs);
             found = found == null ? contradiction(committed, theirs) : found;
             if (found != null) {
@@ -162,6 +184,16 @@ public final class TermHistory {
                 ? null
                 : "the leader's entry %d of term %d contradicts this node's committed entry %d of term %d"
                         .formatted(theirs.index(), theirs.term(), own.index(), own.term());
+    }
+
+    /// Returns the marks and the entry that was applied last.
+    public ByteString toBytes() {
+        List<Mark> all = new ArrayList<>(marks.values());
+        Mark latest = last;
+        if (latest != null) {
+            all.add(latest);
+        }
+        return ByteString.copyFrom(encode(all));
     }
 
     /// Returns the field that carries this history in a snapshot request.
