@@ -18,6 +18,9 @@ import java.util.function.LongSupplier;
 public final class LoopTurns {
     public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /// A client that has left the loop alone for this long begins a new turn, so that its short bursts stay whole.
+    private static final long PAUSE_NANOS = 2 * TURN_NANOS;
+
     /// The received bytes that may wait for their clients' turns.
     private static final int HELD_BYTES_MAX = 2 << 20;
 
@@ -36,6 +39,7 @@ public final class LoopTurns {
     public final class Turn {
         private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(1);
         private long spentNanos;
+        private long chargedNanos;
 
         /// Whether the running task has waited, and so is ahead of those that still do.
         private boolean resuming;
@@ -50,6 +54,10 @@ public final class LoopTurns {
         /// @return the current reading
         public long charge(long sinceNanos) {
             long now = now();
+            if (sinceNanos - chargedNanos > PAUSE_NANOS && waiting.isEmpty()) {
+                spentNanos = 0;
+            }
+            chargedNanos = now;
             spentNanos += now - sinceNanos;
             if (spentNanos >= TURN_NANOS) {
                 endRoundSoon();

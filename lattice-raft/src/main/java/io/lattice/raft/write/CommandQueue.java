@@ -9,6 +9,7 @@ import io.lattice.statemachine.txn.TxnWork;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /// Queues the commands of this node's clients until they are proposed to Raft. The [Proposer] takes
@@ -43,6 +44,9 @@ final class CommandQueue {
     /// The number of batches without a command from a tenant after which it no longer counts as
     /// active.
     private static final int IDLE_BATCHES_MAX = 1_000;
+
+    /// Clients rarely give up this soon, so it is not worth asking whether they still wait.
+    private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final WriteSettings settings;
     private final Backlogs backlogs;
@@ -219,7 +223,7 @@ final class CommandQueue {
         }
         if (first.isEmpty()) {
             hasPutBack = false;
-            takeInTurns(taking, mayGo(clients, nowNanos));
+            takeInTurns(taking, mayGo(clients, nowNanos), nowNanos);
         }
         batches++;
         if (backlogs.protects(nowNanos)) {
@@ -229,12 +233,11 @@ final class CommandQueue {
         return taking.taken;
     }
 
-    private void takeInTurns(Taking taking, Predicate<Lane<Pending>> mayGo) {
+    private void takeInTurns(Taking taking, Predicate<Lane<Pending>> mayGo, long nowNanos) {
         List<Lane<Pending>> served = new ArrayList<>();
         for (Lane<Pending> lane = lanes.next(mayGo); lane != null; lane = lanes.next(mayGo)) {
             // A batch must not stay empty, so it takes the last command of a lane in any case.
-            if (!lane.head().writer.waits().getAsBoolean()
-                    && (!taking.taken.isEmpty() || lane.size() > 1)) {
+            if (isUnwanted(lane.head(), nowNanos) && (!taking.taken.isEmpty() || lane.size() > 1)) {
                 abandoned.add(lanes.remove(lane));
                 continue;
             }
@@ -250,6 +253,11 @@ final class CommandQueue {
             taking.add(lanes.take(lane));
         }
         served.forEach(lane -> lanes.finish(lane, lane.activeCost()));
+    }
+
+    private boolean isUnwanted(Pending pending, long nowNanos) {
+        long queuedNanos = nowNanos - pending.deadlineNanos + settings.requestTimeout().toNanos();
+        return queuedNanos > FRESH_NANOS && !pending.writer.waits().getAsBoolean();
     }
 
     /// Collects the commands of one batch, up to its limits on count and size.
@@ -296,9 +304,7 @@ final class CommandQueue {
     /// younger commands, but never follows them. Other abandoned commands count until they are reached.
     List<Pending> removeAbandoned(long nowNanos) {
         Predicate<Pending> isAbandoned =
-                pending ->
-                        nowNanos - pending.deadlineNanos >= 0
-                                || !pending.writer.waits().getAsBoolean();
+                pending -> nowNanos - pending.deadlineNanos >= 0 || isUnwanted(pending, nowNanos);
         List<Pending> removed = new ArrayList<>(abandoned);
         abandoned.clear();
         while (!first.isEmpty() && isAbandoned.test(first.getFirst())) {
