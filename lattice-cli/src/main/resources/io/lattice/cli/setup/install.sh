@@ -19,6 +19,10 @@ fail() {
 value() { sed -n "s/^ *$1 *= *[\"']\\([^\"']*\\)[\"'].*/\\1/p" "$2"; }
 # Prints the certificates of a PEM file, each on one line.
 certificates() { tr -d '\r\n' <"$1" | grep -o 'BEGIN CERTIFICATE-----[^-]*'; }
+# Prints the addresses of a host, each on one line.
+addresses() { getent ahosts "$1" | cut -d ' ' -f 1; }
+# Succeeds if a host has an address of this machine.
+is_here() { addresses "$1" | grep -qx -e '127\..*' -e ::1 || addresses "$1" | grep -qFx "$local_addresses"; }
 
 case $* in
     '' | --no-start) ;;
@@ -63,6 +67,16 @@ if [ -f $etc/tls/server.crt ]; then
     exit 0
 fi
 
+# A name may lead to this machine through NAT. The folder is therefore refused only if another node's name leads here, and its own does not.
+local_addresses=$(hostname -I 2>/dev/null | tr ' ' '\n' | grep . || true)
+peers=$(grep '^ *peers *=' lattice.toml | grep -o '"[^"]*"' | tr -d '"[]' | sed 's/:[0-9]*$//')
+host=$(echo "$peers" | awk -F = -v node="$node" '$1 == node { print $2 }')
+if [ -n "$local_addresses" ] && [ -n "$host" ] && [ -n "$(addresses "$host")" ] && ! is_here "$host"; then
+    for peer in $peers; do
+        ! is_here "${peer#*=}" ||
+            fail "this folder is for the host $host, but this machine has the address of ${peer#*=}. Nothing was changed. Run the script in the folder of ${peer#*=} here, or correct the hosts' addresses."
+    done
+fi
 for directory in "$(value data_dir lattice.toml)" "$(value wal_dir lattice.toml)"; do
     [ ! -e "$directory/IDENTITY" ] ||
         fail "$directory has the data of another node. Nothing was changed. If you no longer need that node, stop it, and move the contents of /var/lib/lattice aside."

@@ -140,6 +140,10 @@ class InstallPageTest {
         String asApp = ". prod/clients/app/etcdctl.env\netcdctl get hello";
         List<String> admit = commands("install", "### Next steps").lines().toList();
 
+        String misplace = "lattice init early --hosts host1,host2,host3\nearly/nodes/host3/install";
+        assertThat(on(1, misplace).err())
+                .contains("is for the host host3, but this machine has the address of host2");
+
         String output = on(0, create + check).orThrow().out();
         Command.Result unlisted = on(0, admit.getFirst() + "\n" + asApp);
         Command.Result listed = on(0, asOperator + admit.getLast() + "\n" + asApp);
@@ -163,7 +167,8 @@ class InstallPageTest {
 
         on(0, "lattice init other --hosts host1,host2,host3 --name prod").orThrow();
         assertThat(on(0, "other/deploy").err()).contains("another CA", "were not tried");
-        assertThat(on(0, "prod/nodes/host2/install").err()).contains("is for the node host2");
+        assertThat(on(0, "prod/nodes/host2/install").err())
+                .contains("is for the node host2", "move /etc/lattice/tls");
         assertThat(on(0, "mv /etc/lattice/tls /etc/lattice/aside\nother/deploy").err())
                 .contains("has the data of another node");
         on(0, "cmp /etc/lattice/lattice.toml prod/nodes/host1/lattice.toml").orThrow();
