@@ -55,6 +55,7 @@ class SharedFolderTest {
         assertThatThrownBy(cluster::startAll).hasMessageContaining("cannot write to " + mount);
 
         Files.delete(mount);
+        Files.createDirectory(mount);
         cluster.startAll();
         BackedUpNode node = new BackedUpNode(cluster);
         node.put("default", "k", "v");

@@ -49,6 +49,7 @@ public final class FolderCheck {
     }
 
     /// Returns why this process can neither write the folder nor create it, or an empty string. It leaves nothing behind.
+    /// The folder's parent must exist, because a missing one means a mistyped path or a share that is not mounted.
     public String writingProblem() throws InterruptedException {
         return writingProblem(
                 System.getProperty("user.name"),
@@ -100,8 +101,13 @@ public final class FolderCheck {
                         WRITING_TIME_MAX,
                         () -> {
                             try {
-                                trial.run(FolderStore.nearestExisting(root));
-                                return "";
+                                Path existing = FolderStore.nearestExisting(root);
+                                trial.run(existing);
+                                Path parent = root.toAbsolutePath().resolveSibling("");
+                                return existing.startsWith(parent)
+                                        ? ""
+                                        : "cannot create the backup's folder, because %s does not exist. Check the path's spelling"
+                                                .formatted(parent);
                             } catch (FileSystemException e) {
                                 return "cannot write to %s: %s"
                                         .formatted(e.getFile(), FileFailures.reason(e));

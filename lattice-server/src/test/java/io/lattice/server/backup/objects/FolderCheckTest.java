@@ -17,9 +17,14 @@ class FolderCheckTest {
 
     @Test
     void aFolderThatCanBeCreatedPassesAndNothingIsLeft() throws Exception {
-        assertThat(problem("backups/prod")).isEmpty();
+        assertThat(problem("prod")).isEmpty();
 
         assertThat(mount).isEmptyDirectory();
+    }
+
+    @Test
+    void aMissingParentIsRefused() throws Exception {
+        assertThat(problem("bakcup/prod")).contains(mount.resolve("bakcup") + " does not exist");
     }
 
     @Test
