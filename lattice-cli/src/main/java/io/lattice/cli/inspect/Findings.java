@@ -187,7 +187,7 @@ final class Findings {
                     "LatticeNoLeader",
                     "Group %s has no leader, because it has no majority without %s."
                             .formatted(group.getName(), missing),
-                    "Start %s. If a majority has lost its data, run `lattice recover` on a node (docs/lost-majority.md)."
+                    "Start %s if that has not been done. A node that runs without its data does not respond either. If a majority has lost its data, run `lattice recover` on a node (docs/lost-majority.md)."
                             .formatted(missing));
         } else {
             findings.problem(

@@ -154,7 +154,7 @@ class InspectCommandsTest {
 
         cluster.takeDown(1);
         assertThat(statusOnce(1, "PROBLEM: Group g1 has no leader"))
-                .contains("Start n2 and n3", "lost-majority.md");
+                .contains("Start n2 and n3", "runs without its data", "lost-majority.md");
         assertThat(lattice("status", "--user=root:secret").out())
                 .startsWith("PROBLEM: ")
                 .contains("no leader");

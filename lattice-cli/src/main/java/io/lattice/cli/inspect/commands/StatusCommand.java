@@ -149,7 +149,10 @@ final class StatusCommand extends InspectCommand {
                     tenant.getName() + (tenant.getSuspended() ? " (suspended)" : ""),
                     tenant.getGroup(),
                     tenant.hasKeys() ? Table.count(tenant.getKeys()) : "-",
-                    Table.bytes(tenant.getStoredBytes()),
+                    // The size is estimated from whole blocks, so a few keys may count as nothing.
+                    tenant.getKeys() > 0 && tenant.getStoredBytes() == 0
+                            ? "tiny"
+                            : Table.bytes(tenant.getStoredBytes()),
                     tenant.getQuotaBytes() == 0 ? "-" : Table.limit(tenant.getQuotaBytes()),
                     tenant.getRevision(),
                     orDash(String.join(",", tenant.getAlarmsList())),
