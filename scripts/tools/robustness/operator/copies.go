@@ -137,7 +137,7 @@ func (o *Operator) followAndPromote(via *site.Node, source, standby *tenant, gro
 	if err := via.AwaitAdmin("tenant/create", creation(standby, group), nil); err != nil {
 		return err
 	}
-	err := o.site.Run(via, "backup", "follow", "--from", o.site.Backup(), "--tenant", source.name, "--into", standby.name, "--once")
+	err := o.site.Run(via, "backup", "follow", "--from", o.site.Backup(), "--tenant", source.name, "--into", standby.name, "--share", "--once")
 	if err == nil && o.oneIn(3) {
 		o.note("kill", "%s meanwhile", via.Name)
 		err = whileDown([]*site.Node{via})

@@ -102,11 +102,29 @@ class RestoredAccessTest {
         grown.closeByCommand();
         administer("tenant create spare --identity=stolen --identity=fresh");
 
-        administer("backup follow --once --tenant=acme --into=spare --from=" + backup);
+        administer("backup follow --once --tenant=acme --into=spare --share --from=" + backup);
         administer("tenant promote spare --force");
 
         assertThat(stolen.etcdctl("get key").err()).contains("has been revoked");
         assertThat(Certified.issue(grown, "fresh").etcdctl("get key").out()).contains("secret");
+    }
+
+    @Test
+    void anotherCustomersTenantGetsTheDataOnlyOnRequest() {
+        restore("--single-group");
+        Path file = backup.resolveSibling("shared.db");
+        String from = "--tenant=acme --from=" + backup;
+        administer("backup restore %s --output=%s".formatted(from, file));
+        grown.closeByCommand();
+        administer("tenant create other --identity=customer --server-name=other.example");
+
+        for (String command :
+                List.of("restore " + from, "restore --from=" + file, "follow --once " + from)) {
+            assertThat(operator.lattice("backup %s --into=other".formatted(command)).err())
+                    .contains("the identity customer or the server name other.example", "--share");
+        }
+
+        administer("backup restore --into=other --share --from=" + file);
     }
 
     @Test

@@ -71,6 +71,8 @@ final class BackupFollowCommand implements Callable<Integer> {
                     "With --start-over: delete the standby's data even if it is from another timeline, or newer than the backup.")
     private boolean yes;
 
+    @Mixin private ShareOption share = new ShareOption();
+
     @Mixin private SelectionOptions options = new SelectionOptions();
 
     @Mixin private BackupSource source = new BackupSource();
@@ -98,6 +100,7 @@ final class BackupFollowCommand implements Callable<Integer> {
                                 name,
                                 timelineId,
                                 new RestoreTarget.Latest(),
+                                share.isGiven(),
                                 importer,
                                 progress);
             }

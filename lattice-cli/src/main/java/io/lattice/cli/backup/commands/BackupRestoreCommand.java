@@ -149,6 +149,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
 
     @Mixin private BumpOptions raising = new BumpOptions();
 
+    @Mixin private ShareOption share = new ShareOption();
+
     @Mixin private SelectionOptions options = new SelectionOptions();
 
     @Mixin private BackupSource source = new BackupSource();
@@ -191,6 +193,9 @@ final class BackupRestoreCommand implements Callable<Integer> {
                 && (singleGroup || !groups.isEmpty() || (!skipped.isEmpty() && !withoutAccess))) {
             throw misused(
                     "--group, --single-group and --skip-tenant can only be used with --data-dir");
+        }
+        if (share.isGiven() && into == null) {
+            throw misused("--share can only be used with --into");
         }
         if (ifClusterLost && dataDirectory == null) {
             throw misused("--if-cluster-lost can only be used with --data-dir");
@@ -382,6 +387,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
                                 file,
                                 source.workDirectory(environment),
                                 options.selection().formerOwner(),
+                                share.isGiven(),
                                 importer,
                                 progress);
                 try (SnapshotFile snapshot = SnapshotFile.open(file)) {
@@ -398,7 +404,13 @@ final class BackupRestoreCommand implements Callable<Integer> {
                     boolean chosen = timelineId != null || !importer.isStandby();
                     arriving =
                             TenantRestore.ofBackup(
-                                    archive, saved, timelineId, target, importer, progress);
+                                    archive,
+                                    saved,
+                                    timelineId,
+                                    target,
+                                    share.isGiven(),
+                                    importer,
+                                    progress);
                     if (catchesUp) {
                         arriving =
                                 new Standby(archive, importer, chosen, spec.commandLine().getOut())

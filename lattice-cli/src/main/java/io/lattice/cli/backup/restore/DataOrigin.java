@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.lattice.cli.terminal.Progress;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.audit.Sentences;
+import io.lattice.proto.manifest.Identities;
 import io.lattice.proto.manifest.TenantDocument;
 import io.lattice.server.catalog.RestoredCatalog;
 import io.lattice.statemachine.backup.SnapshotFile;
@@ -13,20 +14,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// What a backup knows about restored data beyond its content. A snapshot that is written from the backup
 /// carries it, so that importing the file is checked like importing the backup.
 ///
 /// @param tenant the name of the data's owner, or empty if nothing is known
 /// @param life the life that owns the backup's location, or empty
-/// @param certificates the owner's identities in the backup's newest catalog
+/// @param clients the owner's identities and server names in the backup's newest catalog
 /// @param doubt why the backup takes the owner for a former one, or empty
 /// @param highestRevision the highest revision in any timeline of the name
 public record DataOrigin(
         String tenant,
         String tenantId,
         String life,
-        List<String> certificates,
+        Identities clients,
         String doubt,
         long highestRevision) {
     private static final String PREFIX = "origin/";
@@ -45,7 +47,7 @@ public record DataOrigin(
                 restore.timeline().tenant(),
                 restore.tenantId(),
                 archive.owners().owner(),
-                readCertificates(archive, restore, progress),
+                readClients(archive, restore, progress),
                 Objects.requireNonNullElse(doubt, ""),
                 saved.highestRevision());
     }
@@ -59,7 +61,10 @@ public record DataOrigin(
                 field.apply("tenant"),
                 field.apply("id"),
                 field.apply("life"),
-                field.apply("certificates").lines().toList(),
+                Identities.newBuilder()
+                        .addAllCertificates(field.apply("certificates").lines().toList())
+                        .addAllServerNames(field.apply("server-names").lines().toList())
+                        .build(),
                 field.apply("doubt"),
                 Objects.requireNonNullElse(Longs.tryParse(field.apply("revision")), 0L));
     }
@@ -74,30 +79,31 @@ public record DataOrigin(
                 PREFIX + "life",
                 life,
                 PREFIX + "certificates",
-                String.join("\n", certificates),
+                String.join("\n", clients.getCertificatesList()),
+                PREFIX + "server-names",
+                String.join("\n", clients.getServerNamesList()),
                 PREFIX + "doubt",
                 doubt,
                 PREFIX + "revision",
                 Long.toString(highestRevision));
     }
 
-    private static List<String> readCertificates(
-            Archive archive, Restore restore, Progress progress) {
+    private static Identities readClients(Archive archive, Restore restore, Progress progress) {
         String name = restore.timeline().tenant();
         if (name.equals(StandaloneManifest.FIRST_TENANT)) {
-            return List.of();
+            return Identities.getDefaultInstance();
         }
         try {
             RestoredCatalog catalog = archive.newestCatalog();
             TenantDocument document = catalog == null ? null : catalog.tenant(name);
             return document != null && document.getId().equals(restore.tenantId())
-                    ? document.getIdentities().getCertificatesList()
-                    : List.of();
+                    ? document.getIdentities()
+                    : Identities.getDefaultInstance();
         } catch (IOException e) {
             progress.warn(
                     "cannot read from the backup's catalog which client certificates this tenant had. The restore continues, but they cannot be compared, so make sure that the data goes to its former owner. Cause: "
                             + e.getMessage());
-            return List.of();
+            return Identities.getDefaultInstance();
         }
     }
 
@@ -118,6 +124,7 @@ public record DataOrigin(
                 && life.equals(target.clusterLife())) {
             throw refusal(option, "the cluster has since created a new tenant with this name");
         }
+        List<String> certificates = clients.getCertificatesList();
         if (target.hasDismissed(certificates)) {
             throw refusal(
                     option,
@@ -130,6 +137,26 @@ public record DataOrigin(
     public void requireNoDoubt(String option) throws IOException {
         if (!doubt.isEmpty()) {
             throw refusal(option, doubt);
+        }
+    }
+
+    /// Checks that a tenant of another name does not give the data to clients that its owner is not known to have had.
+    ///
+    /// @param listed the identities and server names that the target lists
+    void requireSameClients(String target, Identities listed) throws IOException {
+        List<String> others =
+                Stream.concat(
+                                listed.getCertificatesList().stream()
+                                        .filter(it -> !clients.getCertificatesList().contains(it))
+                                        .map(it -> "the identity " + it),
+                                listed.getServerNamesList().stream()
+                                        .filter(it -> !clients.getServerNamesList().contains(it))
+                                        .map(it -> "the server name " + it))
+                        .toList();
+        if (!others.isEmpty()) {
+            throw new IOException(
+                    "--into: the clients of tenant %1$s would get the data of tenant %2$s, for which the backup does not list %3$s. Nothing was changed. Pass another tenant to --into, or add --share if those clients are meant to read the data."
+                            .formatted(target, tenant, String.join(" or ", others)));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.lattice.cli.backup.restore;
 
 import io.lattice.cli.terminal.Progress;
+import io.lattice.proto.manifest.Identities;
 import io.lattice.server.backup.format.Timeline;
 import io.lattice.server.backup.format.TimelineId;
 import io.lattice.statemachine.backup.KeyspaceRestore;
@@ -24,10 +25,13 @@ public final class TenantRestore {
     private TenantRestore() {}
 
     /// Copies a snapshot file, and returns whether the tenant still has to be opened.
+    ///
+    /// @param share whether the data may go to other clients than its owner had
     public static boolean ofSnapshot(
             Path path,
             Path workDirectory,
             boolean formerOwner,
+            boolean share,
             Importer importer,
             Progress progress)
             throws IOException, InterruptedException {
@@ -35,8 +39,15 @@ public final class TenantRestore {
         try (SnapshotFile file = SnapshotFile.open(path)) {
             String source = "snapshot " + HexFormat.of().formatHex(file.digest(true));
             importer.requireSource(source);
-            if (!formerOwner && importer.residence().getSource().isEmpty()) {
-                DataOrigin.of(file).requireSameOwner("--into", importer);
+            if (importer.residence().getSource().isEmpty()) {
+                DataOrigin origin = DataOrigin.of(file);
+                if (!formerOwner) {
+                    origin.requireSameOwner("--into", importer);
+                }
+                if (!share && !origin.tenant().isEmpty()) {
+                    origin.requireSameClients(
+                            importer.tenant(), clientsToCompare(origin.tenant(), importer));
+                }
             }
             if (!importer.residence().getCopied()) {
                 progress.begin("loading " + path.getFileName(), Files.size(path));
@@ -50,6 +61,14 @@ public final class TenantRestore {
             }
         }
         return importer.isArriving();
+    }
+
+    /// Returns the clients of a target that has another name than the data's owner, and otherwise none.
+    private static Identities clientsToCompare(String owner, Importer target)
+            throws IOException, InterruptedException {
+        return target.tenant().equals(owner)
+                ? Identities.getDefaultInstance()
+                : target.document().getIdentities();
     }
 
     private static void load(SnapshotFile file, Path directory, Progress progress)
@@ -66,11 +85,13 @@ public final class TenantRestore {
     /// interrupted copy is finished at its own point, even if the backup has grown meanwhile.
     ///
     /// @param timelineId the timeline, or null to let the target choose
+    /// @param share whether the data may go to other clients than its owner had
     public static boolean ofBackup(
             Archive archive,
             String tenant,
             @Nullable String timelineId,
             RestoreTarget target,
+            boolean share,
             Importer importer,
             Progress progress)
             throws IOException, InterruptedException {
@@ -104,6 +125,12 @@ public final class TenantRestore {
                     && !importer.hasId(restore.tenantId())) {
                 DataOrigin.of(archive, saved, restore, progress)
                         .requireSameOwner("--into", importer);
+            }
+            Identities listed =
+                    share ? Identities.getDefaultInstance() : clientsToCompare(tenant, importer);
+            if (listed.getCertificatesCount() + listed.getServerNamesCount() > 0) {
+                DataOrigin.of(archive, saved, restore, progress)
+                        .requireSameClients(importer.tenant(), listed);
             }
         }
         String source = restore.timeline().asSource();
