@@ -4,7 +4,6 @@ import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.StoredRequest;
 import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.write.CommandQueue.Pending;
 import io.lattice.statemachine.txn.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -104,15 +103,15 @@ public final class AllVotersAck {
             proposal.complete(outcomes);
             return;
         }
-        for (int i = 0; i < outcomes.size(); i++) {
-            Pending pending = proposal.pendings.get(i);
-            Outcome outcome = outcomes.get(i);
-            if (!(outcome instanceof Outcome.Refused) && isWrite(pending.command())) {
-                hold(index, pending.deadlineNanos(), pending.completion(), outcome);
-            } else {
-                pending.completion().done(outcome);
-            }
-        }
+        proposal.forEachWaiting(
+                outcomes,
+                (pending, outcome) -> {
+                    if (!(outcome instanceof Outcome.Refused) && isWrite(pending.command())) {
+                        hold(index, pending.deadlineNanos(), pending.completion(), outcome);
+                    } else {
+                        pending.completion().done(outcome);
+                    }
+                });
         poll();
     }
 

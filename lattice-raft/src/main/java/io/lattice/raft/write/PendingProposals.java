@@ -87,13 +87,20 @@ final class PendingProposals {
     /// Unregisters a proposal and requeues its commands ahead of those that arrived later.
     void putBack(PendingProposal own) {
         remove(own.sequence());
-        waiting.putBack(own.pendings);
+        waiting.putBack(own.waiting());
     }
 
     /// Returns whether a proposal is still registered, which means that its callers have received
     /// no result yet.
     boolean isRegistered(PendingProposal own) {
         return bySequence.containsKey(own.sequence());
+    }
+
+    /// Returns the proposed commands whose deadline has passed. The caller must fail them.
+    List<Pending> removeLate(long nowNanos) {
+        List<Pending> late = new ArrayList<>();
+        bySequence.values().forEach(own -> late.addAll(own.removeLate(nowNanos)));
+        return late;
     }
 
     boolean isEmpty() {

@@ -450,6 +450,7 @@ public final class Proposer {
     public boolean tick(long nowNanos) {
         boolean busy;
         List<Pending> late;
+        List<Pending> undecided;
         Runnable givenUp;
         lock.lock();
         try {
@@ -458,6 +459,8 @@ public final class Proposer {
                 submitter.wake();
             }
             givenUp = entries.giveUp(nowNanos, settings.requestTimeout().toNanos());
+            undecided = proposals.removeLate(nowNanos);
+            var _ = giveUp(own -> !own.isAwaited());
             busy = commands() > 0 || isUnderWay() || !proposals.isEmpty();
         } finally {
             lock.unlock();
@@ -465,13 +468,17 @@ public final class Proposer {
         if (givenUp != null) {
             givenUp.run();
         }
-        late.forEach(pending -> pending.completion().failed(ProposalFailure.TIMED_OUT));
-        failProposals(
-                own -> nowNanos - own.pendings.getFirst().deadlineNanos() >= 0,
-                ProposalFailure.TIMED_OUT);
+        timeOut(late);
+        if (!undecided.isEmpty()) {
+            completions.execute(() -> timeOut(undecided));
+        }
         AllVotersAck held = answers;
         boolean holding = held != null && held.tick(nowNanos);
         return busy || holding;
+    }
+
+    private static void timeOut(List<Pending> late) {
+        late.forEach(pending -> pending.completion().failed(ProposalFailure.TIMED_OUT));
     }
 
     /// Fails some of the commands that are still queued with [ProposalFailure#FENCED], so that another

@@ -14,6 +14,22 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ProposerTest extends ProposerFixture {
     @Test
+    void aCommandThatHasWaitedLongDoesNotTakeAFreshOneWithItWhenItTimesOut() {
+        propose("a");
+        var first = sink.next();
+        propose("old");
+        long between = System.nanoTime();
+        propose("fresh");
+        apply(first.batch());
+        var entry = sink.next();
+
+        var _ = proposer.tick(between + TIMEOUT_NANOS - 1);
+        apply(entry.batch());
+
+        assertThat(told).containsExactly("a gets a", "old TIMED_OUT", "fresh gets fresh");
+    }
+
+    @Test
     void aLoneCommandIsAnEntryOfItsOwnAndItsCallerGetsTheOutcome() {
         propose("a");
 
