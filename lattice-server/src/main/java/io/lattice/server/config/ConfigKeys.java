@@ -3,7 +3,6 @@ package io.lattice.server.config;
 import io.lattice.cp.policy.LeaseTtlPolicy;
 import io.lattice.cp.policy.QuotaPolicy.SpaceRecovery;
 import io.lattice.gateway.admission.Capacity;
-import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.http.BrowserAccess;
 import io.lattice.gateway.http.ClientRules;
 import io.lattice.gateway.security.AddressCheck;
