@@ -335,11 +335,14 @@ final class Checkpointer {
         database.unlock();
     }
 
-    /// Stops accepting tasks and waits up to a minute for those in flight.
+    /// Stops accepting tasks and waits up to a minute for those in flight, also on other threads.
     void close() {
         thread.shutdown();
         try {
-            if (!thread.awaitTermination(1, TimeUnit.MINUTES)) {
+            if (thread.awaitTermination(1, TimeUnit.MINUTES)
+                    && database.tryLock(1, TimeUnit.MINUTES)) {
+                database.unlock();
+            } else {
                 LOG.warn(
                         "a checkpoint is still being made while the node stops. The node has waited a minute and does not wait longer. If it repeats, check whether its disk is slow.");
             }
