@@ -146,16 +146,17 @@ public final class Admitted {
 
     /// Names the client after the user of its token, unless its certificate names it.
     ///
-    /// @param users returns the user of a call's token, or an empty string
-    void identify(Metadata headers, BiFunction<Tenant, Metadata, String> users) {
+    /// @param users returns the user of a call's token, an empty string if it is unknown, or null if the
+    ///     tenant has no users
+    void identify(Metadata headers, BiFunction<Tenant, Metadata, @Nullable String> users) {
         if (!connection.isNamed()) {
             String token = AuthToken.of(headers);
-            String user = token == null ? "" : users.apply(tenant, headers);
-            if (token != null && user.isEmpty()) {
+            String user = token == null ? null : users.apply(tenant, headers);
+            if (token != null && "".equals(user)) {
                 user = connection.notedUser(tenant, token);
             }
-            id = connection.identify(user);
-            if (token != null && user.isEmpty()) {
+            id = connection.identify(Objects.requireNonNullElse(user, ""));
+            if ("".equals(user)) {
                 return;
             }
         }

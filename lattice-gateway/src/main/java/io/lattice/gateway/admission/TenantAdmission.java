@@ -104,7 +104,7 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
     private final MaintenanceCalls maintenance = new MaintenanceCalls();
     private final RecentClients recent = new RecentClients();
     private volatile Refusals refusals = (_, _, _) -> {};
-    private volatile BiFunction<Tenant, Metadata, String> users = (_, _) -> "";
+    private volatile BiFunction<Tenant, Metadata, @Nullable String> users = (_, _) -> "";
 
     /// Counts the calls that a rate quota, or a client's limit or block, refuses. It must not block.
     @FunctionalInterface
@@ -149,8 +149,8 @@ public final class TenantAdmission extends ServerTransportFilter implements Serv
         refusals = counter;
     }
 
-    /// Sets the function that returns the user of a call's token, or an empty string. It must not block.
-    public void findUsersBy(BiFunction<Tenant, Metadata, String> lookup) {
+    /// Sets the function that returns the user of a call's token, see [Admitted#identify]. It must not block.
+    public void findUsersBy(BiFunction<Tenant, Metadata, @Nullable String> lookup) {
         users = lookup;
     }
 

@@ -15,6 +15,7 @@ import io.lattice.gateway.rpc.EndableStreams;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.LinearizableGate;
 import io.lattice.gateway.security.ClientName;
+import io.lattice.proto.etcdserverpb.AuthGrpc;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.auth.AuthState;
@@ -153,7 +154,12 @@ public final class AuthGate implements ServerInterceptor {
         }
         AuthState auth = group.auth(keyspace);
         String user = caller.introduce(auth);
-        return (!user.isEmpty() || !auth.enabled()) && admitted.refuseAs(user, call);
+        // A login ignores the token, and so would not fail with that error.
+        boolean logsIn =
+                AuthGrpc.getAuthenticateMethod()
+                        .getFullMethodName()
+                        .equals(call.getMethodDescriptor().getFullMethodName());
+        return (!user.isEmpty() || !auth.enabled() || logsIn) && admitted.refuseAs(user, call);
     }
 
     private <Q, A> ServerCall.Listener<Q> guard(

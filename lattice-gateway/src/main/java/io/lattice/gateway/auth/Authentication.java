@@ -107,13 +107,17 @@ public final class Authentication {
     }
 
     /// Returns the user of a call's token, or an empty string if it has none that is valid here.
-    public String user(Tenant tenant, Metadata headers) {
+    /// Returns null if the tenant has authentication disabled, so that tokens mean nothing.
+    public @Nullable String user(Tenant tenant, Metadata headers) {
         String token = AuthToken.of(headers);
         if (token == null) {
             return "";
         }
         AuthState auth = group.auth(tenant.keyspace());
-        Requester found = auth.enabled() ? tokens.find(tenant, token, auth.revision()) : null;
+        if (!auth.enabled()) {
+            return null;
+        }
+        Requester found = tokens.find(tenant, token, auth.revision());
         return found == null ? "" : found.name();
     }
 

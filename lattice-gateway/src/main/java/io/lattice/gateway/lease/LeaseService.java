@@ -230,6 +230,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// Returns what renews a stream's leases. The stream outlasts a change of the tenant's authority.
     private KeepAliveStream.Renewer renewer(Route route) {
         Renewals own = renewals.of(route);
+        ClientId client = ClientId.current();
         Caller caller = Credentials.current();
         return (id, answer) ->
                 authorities
@@ -246,7 +247,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                                 },
                                 answer::renewed,
                                 answer::failed,
-                                () -> own.renew(id, answer));
+                                () -> own.renew(id, client, answer));
     }
 
     /// Returns the authorization check for renewals. While authentication is enabled, the caller

@@ -1,17 +1,19 @@
 package io.lattice.gateway.lease;
 
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseRenewed;
+import io.lattice.raft.fairness.FairQueue;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.Refusal;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Batches one tenant's lease renewals into commands. Renewals that arrive while a command is in
 /// flight, or within a pause after it was sent, go into the next command. A command
 /// lists each lease once. At most one command is in flight, and a full batch (4,096 renewals) does
-/// not wait for the pause.
+/// not wait for the pause. If more are waiting than a batch takes, their clients take turns.
 ///
 /// Repeating a renewal is harmless, so a renewal is retried until its timeout in two cases:
 ///
@@ -35,16 +37,19 @@ import org.jspecify.annotations.Nullable;
 ///   may have expired in the meantime.
 ///
 /// Thread-safe. Callbacks run on the thread that completes the proposal, or on `executor` for a
-/// large batch. Within a batch, they run in the order in which the renewals arrived.
+/// large batch. Within a batch, one client's run in the order in which its renewals arrived.
 public final class Renewals {
     /// Limit on the leases in one command, which amounts to 32 KiB of IDs.
     private static final int IDS_MAX = 4_096;
 
-    /// Limit on queued renewals. Further renewals are refused.
+    /// Limit on queued renewals. Further renewals are refused, unless their client has few queued.
     private static final int WAITING_MAX = 400_000;
 
     /// Limit on the callbacks of a batch that run directly on the completing (apply) thread.
     private static final int INLINE_ANSWERS_MAX = 16;
+
+    /// The queue holds only one tenant, so its number does not matter.
+    private static final int TENANT = 0;
 
     private final Sender sender;
     private final IntToLongFunction pauses;
@@ -53,7 +58,7 @@ public final class Renewals {
     private final Timer timer;
     private final LongSupplier nanoClock;
     // Guarded by this.
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final FairQueue<Waiting> waiting = new FairQueue<>(1, _ -> 1);
     private boolean underWay;
     private boolean pausing;
     private long nextNanos;
@@ -82,7 +87,7 @@ public final class Renewals {
         void after(long nanos, Runnable task);
     }
 
-    private record Waiting(long id, long sinceNanos, Answer answer) {}
+    private record Waiting(long id, int client, long sinceNanos, Answer answer) {}
 
     /// Creates a batcher that uses the system clock.
     ///
@@ -122,9 +127,14 @@ public final class Renewals {
         this.nextNanos = nanoClock.getAsLong();
     }
 
-    /// Renews a lease.
+    /// Renews a lease for the node itself.
     public void renew(long id, Answer answer) {
-        renew(List.of(id), _ -> answer);
+        renew(id, ClientId.NODE, answer);
+    }
+
+    /// Renews a lease for a client.
+    public void renew(long id, ClientId client, Answer answer) {
+        renew(List.of(id), client.number(), _ -> answer);
     }
 
     /// Queues the renewals of several leases together. Refuses all of them if they do not fit the
@@ -132,14 +142,30 @@ public final class Renewals {
     ///
     /// @param answers returns the callback for each index in `ids`
     void renew(List<Long> ids, IntFunction<Answer> answers) {
+        renew(ids, ClientId.NODE.number(), answers);
+    }
+
+    private void renew(List<Long> ids, int client, IntFunction<Answer> answers) {
         Batch batch = null;
         boolean refused;
         synchronized (this) {
-            refused = waiting.size() + ids.size() > WAITING_MAX;
+            int size = waiting.size() + ids.size();
+            refused =
+                    size > WAITING_MAX
+                            && !(ids.size() <= IDS_MAX
+                                    && waiting.hasReserve(
+                                            TENANT,
+                                            client,
+                                            lane -> lane.size() < IDS_MAX,
+                                            size > 2 * WAITING_MAX));
             if (!refused) {
                 long now = nanoClock.getAsLong();
                 for (int i = 0; i < ids.size(); i++) {
-                    waiting.addLast(new Waiting(ids.get(i), now, answers.apply(i)));
+                    var _ =
+                            waiting.add(
+                                    TENANT,
+                                    client,
+                                    new Waiting(ids.get(i), client, now, answers.apply(i)));
                 }
                 batch = takeBatch();
             }
@@ -155,7 +181,7 @@ public final class Renewals {
 
     /// Caller holds the monitor.
     private @Nullable Batch takeBatch() {
-        if (underWay || waiting.isEmpty()) {
+        if (underWay || waiting.size() == 0) {
             return null;
         }
         long now = nanoClock.getAsLong();
@@ -169,8 +195,8 @@ public final class Renewals {
         Map<Long, Integer> places = new HashMap<>();
         List<Waiting> taken = new ArrayList<>();
         LeaseRenew.Builder command = LeaseRenew.newBuilder();
-        while (!waiting.isEmpty() && places.size() < IDS_MAX) {
-            Waiting next = waiting.removeFirst();
+        while (waiting.size() > 0 && places.size() < IDS_MAX) {
+            Waiting next = Objects.requireNonNull(waiting.poll());
             taken.add(next);
             if (places.putIfAbsent(next.id, places.size()) == null) {
                 command.addIds(next.id);
@@ -200,7 +226,7 @@ public final class Renewals {
         synchronized (this) {
             underWay = false;
             for (int i = undone.size() - 1; i >= 0; i--) {
-                waiting.addFirst(undone.get(i));
+                waiting.addFirst(TENANT, undone.get(i).client, undone.get(i));
             }
             next = takeBatch();
         }

@@ -103,14 +103,11 @@ final class HeavyWrites {
         long inFlightMax = limits.inFlightMax();
         Write next;
         synchronized (this) {
-            FairQueue.Lane<Write> lane =
-                    estimating || inFlight >= inFlightMax ? null : waiting.next(_ -> true);
-            if (lane == null) {
+            next = estimating || inFlight >= inFlightMax ? null : waiting.poll();
+            if (next == null) {
                 return;
             }
             estimating = true;
-            next = waiting.take(lane);
-            waiting.finish(lane, 1);
         }
         try {
             // One client's reads must not delay the estimates of all, so they run on the node's

@@ -2,6 +2,7 @@ package io.lattice.gateway.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lattice.gateway.admission.ClientId;
 import io.lattice.proto.command.LeaseRenew;
 import io.lattice.proto.command.LeaseRenewed;
 import io.lattice.raft.write.ProposalFailure;
@@ -138,6 +139,20 @@ class RenewalsTest {
 
         assertThat(sent.stream().map(LeaseRenew::getIdsList)).containsExactly(List.of(1L, 2L));
         assertThat(told).containsExactly("0:10", "1:20", "2:10");
+    }
+
+    @Test
+    void aClientThatFillsTheQueueNeitherDelaysAnotherNorGetsItRefused() {
+        ClientId runaway = new ClientId("", "10.0.0.2");
+        for (long id = 0; id <= WAITING_MAX + 1; id++) {
+            renewals.renew(id, runaway, answerOf(id));
+        }
+
+        renewals.renew(-1, new ClientId("", "10.0.0.1"), answerOf(-1));
+
+        assertThat(told).containsExactly(WAITING_MAX + 1 + ":TOO_MANY_REQUESTS");
+        apply(0, id -> 10);
+        assertThat(sent.get(1).getIdsList()).contains(-1L);
     }
 
     @Test

@@ -187,6 +187,17 @@ public final class FairQueue<T> {
         }
     }
 
+    /// Removes the item whose turn it is, without making it active. Returns null if there is none.
+    public @Nullable T poll() {
+        Lane<T> client = next(_ -> true);
+        if (client == null) {
+            return null;
+        }
+        T item = take(client);
+        finish(client, costs.applyAsLong(item));
+        return item;
+    }
+
     /// Removes a client's oldest waiting item for good.
     public T remove(Lane<T> client) {
         long credit = client.credit;

@@ -65,9 +65,6 @@ final class CommandQueue {
     private long latestActiveUntil;
     private long otherActiveUntil;
 
-    /// Whether [#first] may contain requeued commands.
-    private boolean hasPutBack;
-
     /// A queued command, with its deadline and its caller's callback.
     ///
     /// @param cost the work that the command causes on its way, in the units of [TxnWork]
@@ -140,7 +137,7 @@ final class CommandQueue {
     /// Appends a command, or returns false if the queue is full.
     boolean add(Pending pending, long nowNanos) {
         Command command = pending.command;
-        boolean keepsLeases = command.hasLeaseTick() || command.hasLeaseRenew();
+        boolean keepsLeases = keepsLeases(command);
         if (!keepsLeases && isFull(pending)) {
             return false;
         }
@@ -157,6 +154,11 @@ final class CommandQueue {
             backlogs.noteRequest(lane.id(), nowNanos);
         }
         return true;
+    }
+
+    /// Returns whether a command is a lease tick or a batch of renewals, which no bound refuses.
+    static boolean keepsLeases(Command command) {
+        return command.hasLeaseTick() || command.hasLeaseRenew();
     }
 
     private boolean hasBacklog(Lane<Pending> lane) {
@@ -222,7 +224,6 @@ final class CommandQueue {
             taking.add(first.removeFirst());
         }
         if (first.isEmpty()) {
-            hasPutBack = false;
             takeInTurns(taking, mayGo(clients, nowNanos), nowNanos);
         }
         batches++;
@@ -241,7 +242,7 @@ final class CommandQueue {
                 abandoned.add(lanes.remove(lane));
                 continue;
             }
-            if (!taking.fits(lane.head())) {
+            if (!taking.fits(lane.head()) && !(served.isEmpty() && taking.isNearlyEmpty())) {
                 break;
             }
             if (lane.activeCost() == 0) {
@@ -278,6 +279,14 @@ final class CommandQueue {
                             && takenBytes + next.bytes() <= bytesMax);
         }
 
+        /// Returns whether the batch may still take a command of any size. Otherwise, steady renewals
+        /// would keep the largest commands out of every batch.
+        private boolean isNearlyEmpty() {
+            return bytesMax >= settings.batchBytesMax()
+                    && taken.size() < settings.batchCommandsMax()
+                    && takenBytes <= bytesMax / RESERVED_PART;
+        }
+
         private void add(Pending next) {
             bytes -= next.bytes();
             takenBytes += next.bytes();
@@ -288,14 +297,11 @@ final class CommandQueue {
 
     /// Requeues commands ahead of all that arrived later. Several proposals may be refused in turn.
     void putBack(List<Pending> taken) {
-        taken.reversed().forEach(first::addFirst);
-        if (hasPutBack) {
-            List<Pending> all = new ArrayList<>(first);
-            all.sort((a, b) -> Long.signum(a.deadlineNanos - b.deadlineNanos));
-            first.clear();
-            first.addAll(all);
-        }
-        hasPutBack = true;
+        List<Pending> all = new ArrayList<>(taken);
+        all.addAll(first);
+        all.sort((a, b) -> Long.signum(a.deadlineNanos - b.deadlineNanos));
+        first.clear();
+        first.addAll(all);
         taken.forEach(pending -> bytes += pending.bytes());
     }
 
@@ -310,7 +316,6 @@ final class CommandQueue {
         while (!first.isEmpty() && isAbandoned.test(first.getFirst())) {
             removed.add(first.removeFirst());
         }
-        hasPutBack &= !first.isEmpty();
         removed.addAll(lanes.removeWhile(isAbandoned));
         removed.forEach(pending -> bytes -= pending.bytes());
         return removed;
@@ -323,7 +328,6 @@ final class CommandQueue {
         all.addAll(abandoned);
         first.clear();
         abandoned.clear();
-        hasPutBack = false;
         bytes = 0;
         return all;
     }

@@ -42,8 +42,8 @@ final class EntryProposer {
     /// The oldest entry comes first.
     private final List<EntryInFlight> inFlight = new ArrayList<>();
 
-    /// Marks the forwarded proposals that were queued when this node's own commands were last
-    /// included in an entry. Once those have left the queue, this node's commands get priority
+    /// Marks the forwarded proposals that were queued when this node's own commands last
+    /// had priority in an entry. Once those have left the queue, this node's commands get priority
     /// again. Otherwise, large proposals from other nodes could starve this node's clients and the
     /// lease ticks.
     private long passedBy;
@@ -149,10 +149,10 @@ final class EntryProposer {
     /// @param second the time for the entry, or 0
     /// @return a task that submits the entry
     Runnable take(long term, long second, EntryPrelude prelude) {
+        boolean ownFirst = forwarded.hasPassed(passedBy);
         EntryInFlight entry =
-                EntryInFlight.take(
-                        forwarded, proposals, term, second, prelude, forwarded.hasPassed(passedBy));
-        if (entry.own() != null) {
+                EntryInFlight.take(forwarded, proposals, term, second, prelude, ownFirst);
+        if (ownFirst && entry.own() != null) {
             passedBy = forwarded.mark();
         }
         inFlight.add(entry);

@@ -188,7 +188,7 @@ public final class Proposer {
         ProposalFailure refused = null;
         Runnable alone = null;
         AllVotersAck held = answers;
-        boolean full = held != null && held.isFull();
+        boolean full = held != null && held.isFull() && !CommandQueue.keepsLeases(command);
         lock.lock();
         try {
             if (stopped) {
@@ -493,7 +493,6 @@ public final class Proposer {
                         .add(pending);
             }
             if (!kept.isEmpty()) {
-                kept.sort((a, b) -> Long.signum(a.deadlineNanos() - b.deadlineNanos()));
                 waiting.putBack(kept);
             }
         } finally {

@@ -156,6 +156,23 @@ class CommandQueueTest {
     }
 
     @Test
+    void aCommandThatFillsABatchIsNotKeptOutByATick() {
+        addAll(FLOOD, 2, BATCH_BYTES);
+        addAll(0, 1, 10);
+
+        assertThat(keyspaces(take())).containsExactly(0, FLOOD);
+    }
+
+    @Test
+    void aRequeuedCommandIsFoundWhenItIsLateAlthoughAFresherOneWasTakenBeforeIt() {
+        addAll(FLOOD, 1, 10);
+        addAll(0, 1, 10);
+        queue.putBack(take());
+
+        assertThat(keyspaces(queue.removeAbandoned(0))).containsExactly(FLOOD);
+    }
+
+    @Test
     void manyClientsCannotGrowTheQueueWithoutBound() {
         for (int client = 1; client <= 10 * CAPACITY; client++) {
             var _ = queue.add(pending(FLOOD, client(client), 10), now);

@@ -52,6 +52,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The gRPC services of one Raft group on this node, with their interceptors and the polls that end
 /// their streams. Thread-safe. An instance is started and stopped once.
@@ -301,8 +302,8 @@ final class GroupApi {
         return relay.isCutOff(keyspace);
     }
 
-    /// Returns the user of a call's token, or an empty string.
-    String user(Tenant tenant, Metadata headers) {
+    /// Implements [Authentication#user].
+    @Nullable String user(Tenant tenant, Metadata headers) {
         return authentication.user(tenant, headers);
     }
 

@@ -548,8 +548,8 @@ final class HostedGroups {
         return here == null ? null : here.api().methods();
     }
 
-    /// Returns the user of a call's token, or an empty string if this node cannot tell.
-    String user(Tenant tenant, Metadata headers) {
+    /// Returns the user of a call's token as [GroupApi#user] does, or an empty string if this node cannot tell.
+    @Nullable String user(Tenant tenant, Metadata headers) {
         HostedGroup here = served(tenant.group());
         return here == null ? "" : here.api().user(tenant, headers);
     }
