@@ -8,14 +8,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.grpc.Attributes;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ClientStreamTracer;
-import io.grpc.Grpc;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.lattice.gateway.wire.JsonText;
 import io.lattice.it.Clusters;
 import io.lattice.it.cluster.Await;
@@ -42,6 +36,8 @@ import io.lattice.proto.inspect.LoadRow;
 import io.lattice.proto.inspect.WatchersRequest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +47,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
@@ -246,32 +243,20 @@ class InspectCommandsTest {
         }
     }
 
-    /// Notes the address from which a client calls.
-    private static ClientInterceptor notingAddress(AtomicReference<String> address) {
-        ClientStreamTracer tracer =
-                new ClientStreamTracer() {
-                    @Override
-                    public void streamCreated(Attributes transport, Metadata headers) {
-                        InetSocketAddress local =
-                                (InetSocketAddress) transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
-                        address.set(local.getHostString() + ":" + local.getPort());
-                    }
-                };
-        ClientStreamTracer.Factory tracers =
-                new ClientStreamTracer.Factory() {
-                    @Override
-                    public ClientStreamTracer newClientStreamTracer(
-                            ClientStreamTracer.StreamInfo info, Metadata headers) {
-                        return tracer;
-                    }
-                };
-        return new ClientInterceptor() {
-            @Override
-            public <Q, A> ClientCall<Q, A> interceptCall(
-                    MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-                return next.newCall(method, options.withStreamTracerFactory(tracers));
-            }
-        };
+    /// Connects to a node from another host than the other clients, so that it is a client of its own.
+    private static ManagedChannel connectFrom(String host, int node) {
+        URI url = URI.create(cluster.clientUrl(node));
+        return NettyChannelBuilder.forAddress(url.getHost(), url.getPort())
+                .usePlaintext()
+                .localSocketPicker(
+                        new NettyChannelBuilder.LocalSocketPicker() {
+                            @Override
+                            public SocketAddress createSocketAddress(
+                                    SocketAddress remote, Attributes attributes) {
+                                return new InetSocketAddress(host, 0);
+                            }
+                        })
+                .build();
     }
 
     @Test
@@ -291,9 +276,10 @@ class InspectCommandsTest {
                                 CLUSTERS.directory("inspected").resolve("kubeload.log").toFile())
                         .start();
         // The command knows nothing of this node at first.
-        AtomicReference<String> address = new AtomicReference<>();
+        String host = "127.0.0.9";
+        ManagedChannel channel = connectFrom(host, 2);
         KVGrpc.KVBlockingStub runaway =
-                cluster.client(2).kv(600).withInterceptors(notingAddress(address));
+                KVGrpc.newBlockingStub(channel).withDeadlineAfter(600, TimeUnit.SECONDS);
         CompletableFuture<Integer> puts =
                 CompletableFuture.supplyAsync(
                         () -> {
@@ -326,7 +312,7 @@ class InspectCommandsTest {
                     () -> {
                         LoadRate first = json(LoadView.newBuilder(), "top", "--json").getRows(0);
                         // The other clients write much smaller values.
-                        return first.getName().equals(address.get())
+                        return first.getName().equals(host)
                                 && Math.abs(
                                                 first.getReceivedBytes() / first.getCalls()
                                                         - valueBytes)
@@ -340,6 +326,7 @@ class InspectCommandsTest {
         }
 
         long written = puts.join();
+        channel.shutdownNow();
         NamedUsage largest =
                 json(SpaceView.newBuilder(), "du", "/registry/", "--depth=1", "--json")
                         .getPrefixes(0);
