@@ -4,8 +4,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 
-/// Remembers the last clients that this node has seen, so that an operator can name one that connects
-/// anew for each call. At the bound, it forgets the oldest. Thread-safe.
+/// Remembers the last clients that this node has seen, so that an operator can name one that opens
+/// a connection for each call. At the bound, it forgets the oldest. Thread-safe.
 final class RecentClients {
     private static final int CLIENTS_MAX = 1_000;
 

@@ -116,7 +116,7 @@ final class HeavyWrites {
         } catch (RejectedExecutionException e) {
             List<Write> all;
             synchronized (this) {
-                all = waiting.removeWhile(_ -> true);
+                all = waiting.dropWhile(_ -> true);
                 estimating = false;
             }
             all.addFirst(next);
@@ -246,7 +246,9 @@ final class HeavyWrites {
                 waitingBytes -= bytes;
                 inFlight += units;
             }
-            group.proposer().propose(work.command(), reply.writer(units), this);
+            group.proposer()
+                    .propose(
+                            work.command(), reply.writer(Math.max(units, work.fixedUnits())), this);
         }
 
         void refuse(Status status) {

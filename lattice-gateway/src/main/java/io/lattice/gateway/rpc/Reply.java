@@ -50,8 +50,8 @@ public final class Reply<T> {
     }
 
     /// Returns for whom a command of this call is proposed.
-    Writer writer(long estimatedUnits) {
-        return new Writer(client.number(), estimatedUnits, this::isWanted);
+    Writer writer(long workUnits) {
+        return new Writer(client.number(), workUnits, this::isWanted);
     }
 
     /// Ends a call that is no longer [wanted][#isWanted]. It counts against the limits until then.

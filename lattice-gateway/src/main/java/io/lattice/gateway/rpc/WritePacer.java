@@ -69,9 +69,10 @@ public final class WritePacer {
     private void pace(
             Command command, Reply<?> reply, Proposer.Completion completion, Runnable onRefusal) {
         int keyspace = command.getKeyspace();
-        WriteWork work = WriteWork.ifHeavy(command, group.auth(keyspace), workLimits, limits);
-        if (work == null) {
-            group.proposer().propose(command, reply.writer(0), completion);
+        WriteWork work = WriteWork.of(command, group.auth(keyspace), limits);
+        if (work == null || !work.needsEstimate(workLimits)) {
+            long units = work == null ? 0 : work.fixedUnits();
+            group.proposer().propose(command, reply.writer(units), completion);
             return;
         }
         lanes.computeIfAbsent(

@@ -46,26 +46,36 @@ final class WriteWork {
     private final TxnWork txnWork;
     private final int recordBytesMax;
 
-    private WriteWork(Command command, int recordBytesMax) {
+    /// Whether the users and roles make the command slow to apply.
+    private final boolean slowForUsers;
+
+    private WriteWork(Command command, boolean slowForUsers, int recordBytesMax) {
+        this.slowForUsers = slowForUsers;
         this.command = command;
         this.txn = asTxn(command);
         this.txnWork = new TxnWork(txn);
         this.recordBytesMax = recordBytesMax;
     }
 
-    /// Returns the work of a command if it needs an estimate, and otherwise null.
-    static @Nullable WriteWork ifHeavy(
-            Command command, AuthState auth, WorkLimits workLimits, RequestLimits limits) {
-        if (command.hasAuth() ? auth.bytes() > FEW_AUTH_BYTES : checksManySpans(command, auth)) {
-            return new WriteWork(command, limits.requestBytes());
-        }
-        if (!command.hasTxn()
-                && !command.getPut().getIgnoreValue()
-                && command.getDeleteRange().getRangeEnd().isEmpty()) {
-            return null;
-        }
-        WriteWork work = new WriteWork(command, limits.requestBytes());
-        return workLimits.needsEstimate(work.txnWork) || work.mayKeepManyValues() ? work : null;
+    /// Returns the work of a command, or null if it is as simple as a put.
+    static @Nullable WriteWork of(Command command, AuthState auth, RequestLimits limits) {
+        boolean slowForUsers =
+                command.hasAuth() ? auth.bytes() > FEW_AUTH_BYTES : checksManySpans(command, auth);
+        boolean simple =
+                !slowForUsers
+                        && !command.hasTxn()
+                        && !command.getPut().getIgnoreValue()
+                        && command.getDeleteRange().getRangeEnd().isEmpty();
+        return simple ? null : new WriteWork(command, slowForUsers, limits.requestBytes());
+    }
+
+    boolean needsEstimate(WorkLimits workLimits) {
+        return slowForUsers || workLimits.needsEstimate(txnWork) || mayKeepManyValues();
+    }
+
+    /// Returns the work that follows from the command alone.
+    long fixedUnits() {
+        return txnWork.fixedUnits();
     }
 
     private static boolean checksManySpans(Command command, AuthState auth) {

@@ -10,7 +10,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A queue in which tenants take turns, and within each tenant its clients do. One client's items
-/// leave in arrival order.
+/// leave in arrival order, with one exception: for each item that it has given up ([#drop]), its newest item
+/// goes first. In strict order, a client whose backlog outlasts its deadline would get no item done in time.
 ///
 /// Both levels use deficit round robin. Each turn grants a quantum of credit, and an item's cost is
 /// deducted when it leaves. With a quantum of 10, a client whose items cost 30 therefore gets one
@@ -43,6 +44,9 @@ public final class FairQueue<T> {
         private long activeCost;
         private long credit;
 
+        /// How many of the newest items go before the oldest.
+        private int overtaking;
+
         private Lane(@Nullable Lane<T> parent, int id) {
             this.parent = parent;
             this.id = id;
@@ -70,9 +74,9 @@ public final class FairQueue<T> {
             return activeCost;
         }
 
-        /// Returns a client's oldest waiting item.
-        public T head() {
-            return items.getFirst();
+        /// Returns the waiting item of a client that leaves next.
+        public T peek() {
+            return overtaking > 0 ? items.getLast() : items.getFirst();
         }
 
         private Lane<T> part(int number) {
@@ -162,9 +166,16 @@ public final class FairQueue<T> {
         return null;
     }
 
-    /// Removes a client's oldest waiting item, and makes it active.
+    /// Removes a client's next waiting item, and makes it active.
     public T take(Lane<T> client) {
-        T item = client.items.removeFirst();
+        if (client.overtaking == 0) {
+            return activate(client, client.items.removeFirst());
+        }
+        client.overtaking--;
+        return activate(client, client.items.removeLast());
+    }
+
+    private T activate(Lane<T> client, T item) {
         long cost = costs.applyAsLong(item);
         for (Lane<T> lane = client; lane != null; lane = lane.parent) {
             lane.waitingCost -= cost;
@@ -198,29 +209,35 @@ public final class FairQueue<T> {
         return item;
     }
 
-    /// Removes a client's oldest waiting item for good.
-    public T remove(Lane<T> client) {
+    /// Removes a client's next waiting item, because it was given up.
+    public T drop(Lane<T> client) {
+        return dropped(
+                client,
+                client.overtaking > 0 ? client.items.removeLast() : client.items.removeFirst());
+    }
+
+    private T dropped(Lane<T> client, T item) {
         long credit = client.credit;
-        T item = take(client);
+        finish(client, costs.applyAsLong(activate(client, item)));
         client.credit = credit;
-        finish(client, costs.applyAsLong(item));
+        client.overtaking = Math.min(client.overtaking + 1, client.size);
         return item;
     }
 
-    /// Removes and returns each client's oldest items, up to the first that fails a test.
-    public List<T> removeWhile(Predicate<T> test) {
+    /// Drops and returns each client's oldest items, up to the first that fails a test.
+    public List<T> dropWhile(Predicate<T> test) {
         List<Lane<T>> found = new ArrayList<>();
         for (Lane<T> tenant : all.turns) {
             for (Lane<T> client : tenant.turns) {
-                if (test.test(client.head())) {
+                if (test.test(client.items.getFirst())) {
                     found.add(client);
                 }
             }
         }
         List<T> removed = new ArrayList<>();
         for (Lane<T> client : found) {
-            while (client.size > 0 && test.test(client.head())) {
-                removed.add(remove(client));
+            while (client.size > 0 && test.test(client.items.getFirst())) {
+                removed.add(dropped(client, client.items.removeFirst()));
             }
         }
         return removed;

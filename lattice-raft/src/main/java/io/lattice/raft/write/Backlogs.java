@@ -3,8 +3,10 @@ package io.lattice.raft.write;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides when log entries are kept short, so that a client with a backlog of writes does not delay
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// node of the group has a heavy one. Entries are short while any node protects. The nodes tell each
 /// other both facts through hints in their proposals, which do not affect the replicated state.
 ///
-/// Guarded by the proposer's lock, except for [#hasHeavyClient].
+/// Guarded by the proposer's lock, except for [#hasHeavyClient] and [#hintIf].
 final class Backlogs {
     /// About 120 small puts, or 200 KiB, in the units of [CommandQueue.Pending#cost].
     static final long SHARE_MIN = 4_500;
@@ -38,6 +40,8 @@ final class Backlogs {
 
     private final Map<Integer, Client> clients = new HashMap<>();
     private final RecentMinimum calmBatch = new RecentMinimum(256);
+
+    private volatile BooleanSupplier mayHint = () -> false;
 
     /// A client that was light when this was last checked.
     private @Nullable Client witness;
@@ -70,6 +74,11 @@ final class Backlogs {
         severalNodesUntil = nowNanos;
         hintDue = nowNanos;
         sweepDue = nowNanos;
+    }
+
+    /// Sets the test of whether the log may hold hints.
+    void hintIf(BooleanSupplier allowed) {
+        mayHint = allowed;
     }
 
     /// Returns the work beyond which a client has a backlog. It grows with the time that the disks
@@ -124,6 +133,19 @@ final class Backlogs {
         return client;
     }
 
+    /// Adds this node's hints to its proposal.
+    ///
+    /// @param heavy the clients in the proposal that had a backlog
+    void hint(Proposal.Builder proposal, List<Integer> heavy, long nowNanos) {
+        if (mayHint.getAsBoolean()) {
+            proposal.addAllHeavyClients(heavy);
+            if (protects(nowNanos)) {
+                proposal.setProtects(true);
+                hinted(nowNanos);
+            }
+        }
+    }
+
     /// Reads the hints in an entry that was applied.
     void applied(CommandBatch batch, long nowNanos) {
         for (Proposal proposal : batch.getProposalsList()) {
@@ -174,7 +196,7 @@ final class Backlogs {
 
     /// Returns whether this node has to propose something, because its light clients only read or are pausing.
     boolean owesHint(long nowNanos) {
-        return nowNanos - hintDue >= 0 && protects(nowNanos);
+        return nowNanos - hintDue >= 0 && protects(nowNanos) && mayHint.getAsBoolean();
     }
 
     /// Records that the other nodes are about to hear that this node protects.

@@ -9,6 +9,7 @@ import java.util.function.LongSupplier;
 /// While few commands are in flight, latency comes first: a batch waits neither for more commands nor
 /// for an earlier batch. Many commands in flight mean that the processors or the disks are the limit.
 /// Batches then go one at a time unless [Overlap] allows more, and wait for returning clients ([BatchPacer]).
+/// Batches that are kept short ([Backlogs]) do not wait for clients.
 ///
 /// Not thread-safe: guarded by the proposer's lock.
 final class BatchTiming {
@@ -24,6 +25,7 @@ final class BatchTiming {
     /// A batch of this age may be stuck. Commands that stay queued behind it survive a change of the leader.
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    private final Backlogs backlogs;
     private final BatchPacer batches;
     private final Overlap entries = new Overlap();
     private final Overlap proposals = new Overlap();
@@ -36,7 +38,8 @@ final class BatchTiming {
     /// Creates the timing of one proposer.
     ///
     /// @param waitNanosMax the longest wait for more commands
-    BatchTiming(long waitNanosMax, long nowNanos) {
+    BatchTiming(Backlogs backlogs, long waitNanosMax, long nowNanos) {
+        this.backlogs = backlogs;
         this.batches = new BatchPacer(waitNanosMax);
         this.retryNanos = nowNanos;
     }
@@ -76,14 +79,18 @@ final class BatchTiming {
 
     /// Records that a submitted entry was applied.
     void entryEnded(long beganNanos, long nowNanos) {
-        entries.ended(nowNanos - beganNanos);
-        batches.ended(nowNanos);
+        ended(entries, beganNanos, nowNanos);
     }
 
     /// Records that a forwarded proposal was applied.
     void proposalEnded(long beganNanos, long nowNanos) {
-        proposals.ended(nowNanos - beganNanos);
+        ended(proposals, beganNanos, nowNanos);
+    }
+
+    private void ended(Overlap overlap, long beganNanos, long nowNanos) {
+        overlap.ended(nowNanos - beganNanos);
         batches.ended(nowNanos);
+        backlogs.batchEnded(beganNanos, nowNanos);
     }
 
     /// Records that a batch has failed, which briefly suspends sending.
@@ -93,12 +100,8 @@ final class BatchTiming {
 
     /// Returns how many more nanoseconds a batch of this many commands should wait; 0 if it may be sent.
     long nanosToWait(int commands, long nowNanos) {
-        long forCompany = load < BUSY_COMMANDS ? 0 : batches.nanosToWait(commands, nowNanos);
-        return Math.max(forCompany, nanosUntilRetry(nowNanos));
-    }
-
-    /// Returns how many more nanoseconds sending is suspended after a failure.
-    long nanosUntilRetry(long nowNanos) {
-        return Math.max(0, retryNanos - nowNanos);
+        boolean gathers = load >= BUSY_COMMANDS && !backlogs.keepsEntriesShort(nowNanos);
+        long forCompany = gathers ? batches.nanosToWait(commands, nowNanos) : 0;
+        return Math.max(forCompany, retryNanos - nowNanos);
     }
 }

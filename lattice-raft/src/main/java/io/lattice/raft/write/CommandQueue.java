@@ -5,7 +5,6 @@ import io.lattice.proto.command.Proposal;
 import io.lattice.raft.fairness.FairQueue;
 import io.lattice.raft.fairness.FairQueue.Lane;
 import io.lattice.statemachine.storage.KeyCodec;
-import io.lattice.statemachine.txn.TxnWork;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +40,9 @@ final class CommandQueue {
 
     private static final int RESERVED_COMMANDS_MAX = 64;
 
+    /// A batch is nearly empty with one part in this many of its bytes.
+    private static final int NEARLY_EMPTY_PART = 16;
+
     /// The number of batches without a command from a tenant after which it no longer counts as
     /// active.
     private static final int IDLE_BATCHES_MAX = 1_000;
@@ -67,7 +69,7 @@ final class CommandQueue {
 
     /// A queued command, with its deadline and its caller's callback.
     ///
-    /// @param cost the work that the command causes on its way, in the units of [TxnWork]
+    /// @param cost the work that the command causes on its way, in the units of [Writer#workUnits]
     /// @param deadlineNanos the deadline, as a System.nanoTime value
     record Pending(
             Command command,
@@ -84,10 +86,7 @@ final class CommandQueue {
         }
 
         private static long costOf(Command command, Writer writer) {
-            long fixed = command.hasTxn() ? new TxnWork(command.getTxn()).fixedUnits() : 0;
-            return CALL_UNITS
-                    + command.getSerializedSize() / BYTES_PER_UNIT
-                    + Math.max(fixed, writer.estimatedUnits());
+            return CALL_UNITS + command.getSerializedSize() / BYTES_PER_UNIT + writer.workUnits();
         }
 
         private int bytes() {
@@ -131,7 +130,7 @@ final class CommandQueue {
             return first.getFirst().bytes() <= bytesMax;
         }
         Lane<Pending> lane = lanes.next(mayGo(clients, nowNanos));
-        return lane != null && lane.head().bytes() <= bytesMax;
+        return lane != null && lane.peek().bytes() <= bytesMax;
     }
 
     /// Appends a command, or returns false if the queue is full.
@@ -227,10 +226,7 @@ final class CommandQueue {
             takeInTurns(taking, mayGo(clients, nowNanos), nowNanos);
         }
         batches++;
-        if (backlogs.protects(nowNanos)) {
-            proposal.setProtects(true);
-            backlogs.hinted(nowNanos);
-        }
+        backlogs.hint(proposal, taking.heavy, nowNanos);
         return taking.taken;
     }
 
@@ -238,17 +234,17 @@ final class CommandQueue {
         List<Lane<Pending>> served = new ArrayList<>();
         for (Lane<Pending> lane = lanes.next(mayGo); lane != null; lane = lanes.next(mayGo)) {
             // A batch must not stay empty, so it takes the last command of a lane in any case.
-            if (isUnwanted(lane.head(), nowNanos) && (!taking.taken.isEmpty() || lane.size() > 1)) {
-                abandoned.add(lanes.remove(lane));
+            if (isUnwanted(lane.peek(), nowNanos) && (!taking.taken.isEmpty() || lane.size() > 1)) {
+                abandoned.add(lanes.drop(lane));
                 continue;
             }
-            if (!taking.fits(lane.head()) && !(served.isEmpty() && taking.isNearlyEmpty())) {
+            if (!taking.fits(lane.peek()) && !(served.isEmpty() && taking.isNearlyEmpty())) {
                 break;
             }
             if (lane.activeCost() == 0) {
                 served.add(lane);
                 if (hasBacklog(lane)) {
-                    taking.proposal.addHeavyClients(lane.id());
+                    taking.heavy.add(lane.id());
                 }
             }
             taking.add(lanes.take(lane));
@@ -266,6 +262,7 @@ final class CommandQueue {
         private final Proposal.Builder proposal;
         private final long bytesMax;
         private final List<Pending> taken = new ArrayList<>();
+        private final List<Integer> heavy = new ArrayList<>();
         private long takenBytes;
 
         Taking(Proposal.Builder proposal, long bytesMax) {
@@ -284,7 +281,7 @@ final class CommandQueue {
         private boolean isNearlyEmpty() {
             return bytesMax >= settings.batchBytesMax()
                     && taken.size() < settings.batchCommandsMax()
-                    && takenBytes <= bytesMax / RESERVED_PART;
+                    && takenBytes <= bytesMax / NEARLY_EMPTY_PART;
         }
 
         private void add(Pending next) {
@@ -316,7 +313,7 @@ final class CommandQueue {
         while (!first.isEmpty() && isAbandoned.test(first.getFirst())) {
             removed.add(first.removeFirst());
         }
-        removed.addAll(lanes.removeWhile(isAbandoned));
+        removed.addAll(lanes.dropWhile(isAbandoned));
         removed.forEach(pending -> bytes -= pending.bytes());
         return removed;
     }
@@ -324,7 +321,7 @@ final class CommandQueue {
     /// Empties the queue.
     List<Pending> removeAll() {
         List<Pending> all = new ArrayList<>(first);
-        all.addAll(lanes.removeWhile(_ -> true));
+        all.addAll(lanes.dropWhile(_ -> true));
         all.addAll(abandoned);
         first.clear();
         abandoned.clear();

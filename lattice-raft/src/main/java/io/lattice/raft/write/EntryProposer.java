@@ -231,9 +231,7 @@ final class EntryProposer {
         }
         remove(entry);
         refusals.taken();
-        long now = System.nanoTime();
-        timing.entryEnded(entry.beganNanos(), now);
-        proposals.waiting().backlogs().batchEnded(entry.beganNanos(), now);
+        timing.entryEnded(entry.beganNanos(), System.nanoTime());
         return entry.takeForwarded();
     }
 

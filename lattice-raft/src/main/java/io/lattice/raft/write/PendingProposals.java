@@ -23,7 +23,6 @@ final class PendingProposals {
     private final long origin;
     private long lastSequence;
     private BooleanSupplier syncLater = () -> false;
-    private BooleanSupplier hints = () -> false;
 
     /// Creates an empty registry.
     ///
@@ -37,15 +36,6 @@ final class PendingProposals {
     /// fsynced.
     void syncLater(BooleanSupplier allowed) {
         syncLater = allowed;
-    }
-
-    /// Sets the supplier that decides whether proposals may carry the hints of [Backlogs].
-    void hint(BooleanSupplier allowed) {
-        hints = allowed;
-    }
-
-    boolean mayHint() {
-        return hints.getAsBoolean();
     }
 
     long origin() {
@@ -62,9 +52,6 @@ final class PendingProposals {
         Proposal.Builder proposal =
                 Proposal.newBuilder().setOrigin(origin).setSequence(++lastSequence);
         List<Pending> taken = waiting.takeInto(proposal, clients, bytesMax, System.nanoTime());
-        if (!hints.getAsBoolean()) {
-            proposal.clearHeavyClients().clearProtects();
-        }
         proposal.setSyncLater(
                 syncLater.getAsBoolean() && taken.stream().noneMatch(PendingProposals::needsSync));
         PendingProposal own = new PendingProposal(proposal.build(), taken, clients);

@@ -165,9 +165,7 @@ final class ProposalForwarder {
     /// Records that a proposal of this node was applied locally.
     void applied(PendingProposal proposal) {
         if (inFlight.remove(proposal)) {
-            long now = System.nanoTime();
-            timing.proposalEnded(proposal.beganNanos, now);
-            proposals.waiting().backlogs().batchEnded(proposal.beganNanos, now);
+            timing.proposalEnded(proposal.beganNanos, System.nanoTime());
         }
     }
 

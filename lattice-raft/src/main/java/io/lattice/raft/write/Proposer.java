@@ -111,7 +111,8 @@ public final class Proposer {
         this.completions = completions;
         this.waiting = new CommandQueue(settings, backlogs);
         this.proposals = new PendingProposals(waiting, origin);
-        this.timing = new BatchTiming(settings.batchWaitMax().toNanos(), System.nanoTime());
+        this.timing =
+                new BatchTiming(backlogs, settings.batchWaitMax().toNanos(), System.nanoTime());
         this.submitter = new Submitter(lock, new Work());
         this.entries =
                 new EntryProposer(lock, submitter, raft, division, notifier, proposals, timing);
@@ -150,12 +151,7 @@ public final class Proposer {
 
     /// Sets the test of whether the log may hold the hints by which the nodes keep entries short.
     public void hintIf(BooleanSupplier allowed) {
-        lock.lock();
-        try {
-            proposals.hint(allowed);
-        } finally {
-            lock.unlock();
-        }
+        backlogs.hintIf(allowed);
     }
 
     /// Sets the source of the command with which this node's entries may begin while it leads.
@@ -339,9 +335,7 @@ public final class Proposer {
         long now = System.nanoTime();
         return Math.max(
                 leads ? entries.nanosUntilRoom(now) : forwarder.nanosUntilRoom(now),
-                backlogs.keepsEntriesShort(now)
-                        ? timing.nanosUntilRetry(now)
-                        : timing.nanosToWait(commands(), now));
+                timing.nanosToWait(commands(), now));
     }
 
     /// Notifies the followers of a committed entry that is about to be applied on this node. Called
@@ -387,7 +381,7 @@ public final class Proposer {
     private void exchangeHints(CommandBatch batch) {
         long now = System.nanoTime();
         backlogs.applied(batch, now);
-        if (!stopped && backlogs.owesHint(now) && proposals.mayHint()) {
+        if (!stopped && backlogs.owesHint(now)) {
             backlogs.hinted(now);
             long deadline = now + settings.requestTimeout().toNanos();
             var _ = waiting.add(new Pending(NO_OP, Writer.NODE, deadline, NOBODY_WAITS), now);

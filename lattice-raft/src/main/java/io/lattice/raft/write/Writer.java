@@ -5,10 +5,10 @@ import java.util.function.BooleanSupplier;
 /// Says for whom a command is proposed, so that the [Proposer] can order it fairly.
 ///
 /// @param client a number that stands for the client, and is the same on all nodes
-/// @param estimatedUnits the work of applying the command if that was estimated, and otherwise 0
+/// @param workUnits the work of applying the command, in the units of `TxnWork`; 0 for a simple command
 /// @param waits tests whether anybody still waits for the outcome. A command that nobody waits for may
 ///     leave the queue, and fail with [ProposalFailure#TIMED_OUT]. The test must not take a lock
-public record Writer(int client, long estimatedUnits, BooleanSupplier waits) {
+public record Writer(int client, long workUnits, BooleanSupplier waits) {
     /// Stands for the node itself. Its client number is 0.
     public static final Writer NODE = new Writer(0, 0, () -> true);
 }

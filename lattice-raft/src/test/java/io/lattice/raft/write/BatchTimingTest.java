@@ -9,7 +9,7 @@ class BatchTimingTest {
     private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final long now = System.nanoTime();
-    private final BatchTiming timing = new BatchTiming(WAIT_NANOS_MAX, now);
+    private final BatchTiming timing = new BatchTiming(new Backlogs(now), WAIT_NANOS_MAX, now);
 
     private void batch(int commands) {
         timing.began(commands, commands);

@@ -25,8 +25,7 @@ class CommandQueueTest {
     private static final int POLITE = 12;
     private static final int BATCH_BYTES = 1 << 20;
 
-    private final CommandQueue queue =
-            new CommandQueue(settings(Duration.ofMillis(8)), new Backlogs(0));
+    private final CommandQueue queue = newQueue();
 
     private long nextNumber;
     private long now;
@@ -108,7 +107,7 @@ class CommandQueueTest {
 
     @Test
     void aLightClientOnAnotherNodeShortensTheBatchesHere() {
-        CommandQueue other = new CommandQueue(settings(Duration.ZERO), new Backlogs(0));
+        CommandQueue other = newQueue();
         other.backlogs().noteRequest(POLITE, now);
         send(client(RUNAWAY), 300, 100);
 
@@ -123,7 +122,7 @@ class CommandQueueTest {
 
     @Test
     void aClientIsNotProtectedFromItself() {
-        CommandQueue other = new CommandQueue(settings(Duration.ZERO), new Backlogs(0));
+        CommandQueue other = newQueue();
         other.backlogs().noteRequest(RUNAWAY, now);
         send(client(RUNAWAY), 300, 100);
 
@@ -192,6 +191,15 @@ class CommandQueueTest {
         assertThat(take()).hasSize(1);
         assertThat(queue.removeAbandoned(-1)).hasSize(100);
         assertThat(queue.isEmpty()).isTrue();
+    }
+
+    @Test
+    void forEachCommandThatAClientHasGivenUpItsNewestGoesFirst() {
+        send(client(RUNAWAY), 7, 10);
+
+        assertThat(queue.removeAbandoned(1)).hasSize(2);
+
+        assertThat(take()).extracting(Pending::deadlineNanos).containsExactly(6L, 5L, 2L, 3L, 4L);
     }
 
     @Test
@@ -324,9 +332,18 @@ class CommandQueueTest {
         return pendings.stream().map(p -> p.command().getKeyspace()).toList();
     }
 
-    private static WriteSettings settings(Duration batchWaitMax) {
-        return new WriteSettings(
-                Duration.ofSeconds(7), 4_096, BATCH_BYTES, batchWaitMax, CAPACITY, 64L << 20);
+    private static CommandQueue newQueue() {
+        Backlogs backlogs = new Backlogs(0);
+        backlogs.hintIf(() -> true);
+        return new CommandQueue(
+                new WriteSettings(
+                        Duration.ofSeconds(7),
+                        4_096,
+                        BATCH_BYTES,
+                        Duration.ZERO,
+                        CAPACITY,
+                        64L << 20),
+                backlogs);
     }
 
     private static final class NobodyWaits implements Proposer.Completion {

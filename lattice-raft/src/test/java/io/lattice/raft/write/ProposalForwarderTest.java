@@ -22,7 +22,7 @@ class ProposalForwarderTest {
                     TestSettings.writes(TestSettings.BATCH_WAIT_MAX),
                     new Backlogs(System.nanoTime()));
     private final PendingProposals proposals = new PendingProposals(waiting, 42);
-    private final BatchTiming timing = new BatchTiming(0, 0);
+    private final BatchTiming timing = new BatchTiming(new Backlogs(0), 0, 0);
     private final ProposalForwarder forwarder =
             new ProposalForwarder(
                     lock,

@@ -37,7 +37,7 @@ class ProposerFairnessTest {
     private final ForwardedQueue forwarded = new ForwardedQueue();
 
     ProposerFairnessTest() {
-        proposals.hint(() -> true);
+        waiting.backlogs().hintIf(() -> true);
     }
 
     private void send(int client, String key, int bytes) {
@@ -100,7 +100,7 @@ class ProposerFairnessTest {
                         new FakePeers(),
                         new FakeDivision(),
                         proposals,
-                        new BatchTiming(0, 0));
+                        new BatchTiming(waiting.backlogs(), 0, 0));
         waiting.backlogs().noteRequest(POLITE, now);
         for (int i = 0; i < 3; i++) {
             send(RUNAWAY, "large", LARGE_BYTES);
@@ -118,7 +118,7 @@ class ProposerFairnessTest {
 
     @Test
     void proposalsCarryNoHintsBelowTheFeatureLevel() {
-        proposals.hint(() -> false);
+        waiting.backlogs().hintIf(() -> false);
         send(POLITE, "polite", 10);
         send(RUNAWAY, "large", LARGE_BYTES / 2);
         send(RUNAWAY, "large", LARGE_BYTES / 2);
