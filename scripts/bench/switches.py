@@ -10,7 +10,8 @@ import zipfile
 # Patch -> (class, a text that occurs once in it, its replacement). $ stands for that text, and OFF for the switch.
 EDITS = {
     "nothing": [],
-    "direct-commit": [("DirectCommit", "RaftLogBase log = ", "if (OFF) return false; $")],
+    "direct-commit": [("DirectCommit", "boolean advance(RaftServerImpl member, LeaderStateImpl leader) {",
+                       "$ if (OFF) return false;")],
     "direct-response": [("DirectResponse", "Thread.currentThread().equals(caller)", "OFF || $")],
     "direct-send": [("PushingAppender", "private boolean sendAtOnce() {", "$ if (OFF) return false;")],
     "apply-wakeup": [("ApplyThread", "signal.signal();", "if (!OFF) $")],

@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import io.lattice.proto.peer.Announcement;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
@@ -10,13 +11,15 @@ import io.lattice.proto.peer.JoinRequest;
 import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.LoadReply;
+import io.lattice.proto.peer.ReadIndexReply;
+import io.lattice.proto.peer.ReadIndexRequest;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.proto.peer.TermReply;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
 import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -25,8 +28,13 @@ import java.util.function.LongConsumer;
 @FunctionalInterface
 interface ClosedGroup extends PeerServer.Handler {
     @Override
-    default long term(String raftId) {
-        return 0;
+    default TermReply term(String raftId) {
+        return TermReply.getDefaultInstance();
+    }
+
+    @Override
+    default void announced(Announcement told) {
+        // This node has no open log in which the entry could be committed.
     }
 
     @Override
@@ -35,8 +43,8 @@ interface ClosedGroup extends PeerServer.Handler {
     }
 
     @Override
-    default void readIndex(Consumer<OptionalLong> callback) {
-        callback.accept(OptionalLong.empty());
+    default void readIndex(ReadIndexRequest request, Consumer<ReadIndexReply> callback) {
+        callback.accept(ReadIndexReply.getDefaultInstance());
     }
 
     @Override

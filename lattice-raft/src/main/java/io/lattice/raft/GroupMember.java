@@ -34,9 +34,12 @@ import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.raft.read.ApplyWait;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.AllVotersAck;
+import io.lattice.raft.write.Distances;
 import io.lattice.raft.write.Durability;
 import io.lattice.raft.write.Proposer;
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.apply.StoreUnavailableException;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogBounds;
 import io.lattice.statemachine.storage.HeldDirectory;
@@ -70,13 +73,14 @@ import org.slf4j.LoggerFactory;
 public final class GroupMember {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
 
-    /// How often the agreed peer URLs and the share of the cache are read. The node needs the URLs
+    /// How often the distances, the agreed peer URLs and the share of the cache are read. The node needs the URLs
     /// before it can serve.
     private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final RaftHost.HostContext host;
     private final RatisCalls calls;
     private final RaftView view;
+    private final Distances distances;
     private final LogAppenders appenders;
     private final ApplyWait applyWait = new ApplyWait();
     private final LatticeStateMachine stateMachine;
@@ -117,7 +121,11 @@ public final class GroupMember {
         RaftGroupId groupId = RaftGroupId.valueOf(group.id());
         PeerSender members = new GroupSender(groupId, this::send);
         Duration electionTimeoutMax = host.settings().ratis().electionTimeoutMax();
-        this.view = new RaftView(host.identity().raftId());
+        this.view =
+                new RaftView(
+                        host.identity().raftId(),
+                        () -> host.identity().founders().isEmptied(group.id()));
+        this.distances = new Distances(view, host.members()::roundTripNanos);
         this.leaked = new LeakedRequests(view, Watchdog.FORGOTTEN);
         PeerTls tls = host.settings().tls();
         long process = new SecureRandom().nextLong();
@@ -130,7 +138,11 @@ public final class GroupMember {
         this.calls = host.ratis().calls(groupId);
         this.appenders =
                 new LogAppenders(
-                        new CommitTeller(groupId.toByteString(), view.raftId(), host.members()),
+                        new CommitTeller(
+                                groupId.toByteString(),
+                                view.raftId(),
+                                host.members(),
+                                view.announcements()),
                         group.id().equals(settings.clusterId()),
                         host.fatal());
         Proposer proposer =
@@ -153,9 +165,10 @@ public final class GroupMember {
                         host.settings().writes().queueCommandsMax(),
                         host.completions());
         proposer.answerBy(answers);
-        proposer.measureDistanceBy(() -> appenders.roundTripNanos(view.voters()));
+        proposer.measureDistanceBy(distances::travelNanos);
         appenders.onStored(answers::stored);
-        ReadIndex readIndex = new ReadIndex(view, members, applyWait, pauses, this::diverged);
+        ReadIndex readIndex =
+                new ReadIndex(view, members, distances, applyWait, pauses, this::diverged);
         ApplyEvents applyEvents =
                 new ApplyEvents(
                         group.name(),
@@ -225,6 +238,7 @@ public final class GroupMember {
                         members,
                         applyEvents,
                         tls == null ? null : tls.schemes());
+        view.announcements().allowIf(this::mayAnnounce);
         if (!group.fixed()) {
             handle.followManifest();
         }
@@ -300,8 +314,7 @@ public final class GroupMember {
     private ProbeReply formed() {
         LogEnd end = log.end();
         ProbeReply.Builder formed =
-                absent.probe().toBuilder()
-                        .setMayVote(isOpen() && !host.identity().founders().isEmptied(group.id()));
+                absent.probe().toBuilder().setMayVote(isOpen() && view.mayConfirm());
         return (end == null ? formed : formed.setEnd(end)).build();
     }
 
@@ -311,6 +324,14 @@ public final class GroupMember {
     private boolean maySyncLater() {
         return group.durability() == Durability.ASYNC
                 && (!view.leads() || view.listeners().isEmpty());
+    }
+
+    /// Returns whether this node may let its followers commit before it does. Only in the mode `quorum` is a write done when two
+    /// members have stored it.
+    private boolean mayAnnounce() {
+        return group.durability() == Durability.QUORUM
+                && view.isReadyLeader()
+                && handle.has(FeatureLevel.ANNOUNCEMENTS);
     }
 
     GroupLog log() {
@@ -463,6 +484,7 @@ public final class GroupMember {
                     }
                     if (now - refreshedNanos >= REFRESH_NANOS) {
                         refreshedNanos = now;
+                        distances.refresh();
                         handle.learnPeerUrls();
                         fitRecordCache();
                     }
@@ -621,8 +643,8 @@ public final class GroupMember {
     }
 
     /// Reports that this node has written more of the leader's log to disk.
-    void stored() {
-        calls.stored();
+    void stored(LogPosition acknowledged) {
+        calls.stored(acknowledged);
     }
 
     /// Returns the current handler for requests from other nodes.

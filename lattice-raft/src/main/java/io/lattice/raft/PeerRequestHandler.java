@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import io.lattice.proto.peer.Announcement;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
@@ -11,19 +12,22 @@ import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.ProbeReply;
+import io.lattice.proto.peer.ReadIndexReply;
+import io.lattice.proto.peer.ReadIndexRequest;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.proto.peer.TermReply;
 import io.lattice.raft.member.AgreedPlace;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.Membership;
 import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.AllVotersAck;
 import io.lattice.raft.write.LocalDivision;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.raft.TermHistory;
 import java.time.Duration;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -73,8 +77,20 @@ final class PeerRequestHandler implements PeerServer.Handler {
     }
 
     @Override
-    public long term(String raftId) {
-        return raftId.equals(handle.view().raftId()) ? handle.view().term() : 0;
+    public TermReply term(String raftId) {
+        RaftView view = handle.view();
+        if (!raftId.equals(view.raftId()) || !view.mayConfirm()) {
+            return TermReply.getDefaultInstance();
+        }
+        return TermReply.newBuilder()
+                .setStored(Math.max(0, view.flushedIndex()))
+                .setTerm(view.term())
+                .build();
+    }
+
+    @Override
+    public void announced(Announcement told) {
+        division.announced(new LogPosition(told.getTerm(), told.getIndex()));
     }
 
     @Override
@@ -83,9 +99,8 @@ final class PeerRequestHandler implements PeerServer.Handler {
     }
 
     @Override
-    public void readIndex(Consumer<OptionalLong> callback) {
-        handle.readIndex()
-                .confirmLeadership(System.nanoTime() + requestTimeout.toNanos(), callback);
+    public void readIndex(ReadIndexRequest request, Consumer<ReadIndexReply> callback) {
+        handle.readIndex().respond(request, System.nanoTime() + requestTimeout.toNanos(), callback);
     }
 
     @Override

@@ -24,6 +24,7 @@ import io.lattice.raft.peer.StrayCalls;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.LogAppenders;
 import io.lattice.raft.ratis.RatisServer;
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.StoreVerifier;
 import io.lattice.statemachine.storage.FileTrees;
@@ -355,10 +356,10 @@ public final class RaftHost implements AutoCloseable {
         }
 
         @Override
-        public void stored(RaftGroupId group) {
+        public void stored(RaftGroupId group, LogPosition acknowledged) {
             GroupMember member = groups.get(group);
             if (member != null) {
-                member.stored();
+                member.stored(acknowledged);
             }
         }
 

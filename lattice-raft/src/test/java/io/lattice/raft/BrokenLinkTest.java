@@ -4,8 +4,11 @@ import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lattice.proto.peer.ReadIndexReply;
+import io.lattice.proto.peer.ReadIndexRequest;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.DelayedLink;
+import io.lattice.raft.ratis.RaftView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,6 +122,39 @@ class BrokenLinkTest {
         await().atMost(LIMIT)
                 .ignoreExceptions()
                 .until(() -> large.equals(nodes.get("n3").getLocally("large")));
+        nodes.assertNothingFatal();
+    }
+
+    /// The follower's own requests reach the leader, but its acknowledgements do not.
+    @Test
+    void aFollowerCommitsBeforeItsLeaderWhoseReadsCoverThatWrite() throws Exception {
+        keepsLeader = true;
+        nodes.start(addresses);
+        nodes.leadWithout("n3");
+        TestNode leader = nodes.awaitLeader();
+        leader.raiseLevel();
+        nodes.stop(nodes.get(leader.settings().nodeId().equals("n1") ? "n2" : "n1"));
+        TestNode follower = nodes.get("n3");
+        leader.put("key", "old");
+        RaftView view = follower.handle().view();
+
+        link.loseAnswers();
+        follower.put("key", "new");
+
+        assertThat(follower.get("key")).isEqualTo("new");
+        assertThat(leader.getLocally("key")).isEqualTo("old");
+        CompletableFuture<ReadIndexReply> index = new CompletableFuture<>();
+        ReadIndexRequest request =
+                ReadIndexRequest.newBuilder().setRaftId(view.raftId()).setTerm(view.term()).build();
+        leader.member().services().readIndex(request, index::complete);
+        assertThat(index.get(LIMIT.toSeconds(), TimeUnit.SECONDS).getIndex())
+                .isEqualTo(view.committedIndex())
+                .isGreaterThan(leader.handle().view().committedIndex());
+        CompletableFuture<String> read = leader.getAsync("key");
+
+        link.breakOff();
+
+        assertThat(read.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("new");
         nodes.assertNothingFatal();
     }
 

@@ -78,7 +78,7 @@ class DistantGroupTest {
                                 Duration.ofMillis(electionMinMs),
                                 Duration.ofMillis(electionMaxMs)))) {
             nodes.start(addresses);
-            nodes.awaitLeader();
+            nodes.awaitLeader().raiseLevel();
             everyNodeWritesAndAllReadIt(nodes, "before");
 
             links.values().forEach(link -> link.holdUp(Duration.ofSeconds(1)));

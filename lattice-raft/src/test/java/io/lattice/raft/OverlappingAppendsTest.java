@@ -3,6 +3,7 @@ package io.lattice.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lattice.proto.peer.Announcement;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.concurrent.TimeUnit;
@@ -88,17 +89,52 @@ class OverlappingAppendsTest extends LoneFollower {
         assertThat(follower.fatal()).isEmpty();
     }
 
+    /// Figure 8 of the Raft paper: the leader of the term between could still overwrite the entry.
+    @Test
+    void aLateAnnouncementDoesNotCommitAnEntryThatALaterLeaderHasBrought() throws Exception {
+        long term = nextTerm();
+        try (Sender sender = new Sender()) {
+            AppendEntriesRequestProto brought =
+                    withoutCommands(term).toBuilder().setLeaderTerm(term + 2).build();
+            assertStored(sender.send(brought), term);
+            long index = log().getLastEntryTermIndex().getIndex();
+
+            announce(term, index);
+            assertThat(log().getLastCommittedIndex()).isLessThan(index);
+
+            // It is repeated because the follower stands for election if it hears nothing.
+            await().atMost(LIMIT)
+                    .until(() -> {
+                        long next = log().getNextIndex();
+                        announce(term + 2, next);
+                        assertThat(log().getLastCommittedIndex()).isLessThan(next);
+                        assertStored(sender.send(withoutCommands(term + 2)), term + 2);
+                        return log().getLastCommittedIndex() == next;
+                    });
+        }
+        assertThat(follower.fatal()).isEmpty();
+    }
+
+    private AppendEntriesRequestProto withoutCommands(long term) {
+        AppendEntriesRequestProto.Builder request =
+                append(leader, term, log().getLastEntryTermIndex(), 1).toBuilder();
+        request.getEntriesBuilder(0).getStateMachineLogEntryBuilder().clearLogData();
+        return request.build();
+    }
+
+    private void announce(long term, long index) {
+        follower.member()
+                .services()
+                .announced(Announcement.newBuilder().setTerm(term).setIndex(index).build());
+    }
+
     @Test
     void onlyAnEntryThatIsInTheLogIsTakenForCommitted() throws Exception {
         long term = nextTerm();
-        AppendEntriesRequestProto.Builder request =
-                append(leader, term, log().getLastEntryTermIndex(), 1).toBuilder();
-        // One without commands.
-        request.getEntriesBuilder(0).getStateMachineLogEntryBuilder().clearLogData();
         RatisCalls told =
                 new RatisCalls(division.getRaftServer(), division.getMemberId().getGroupId());
         try (Sender sender = new Sender()) {
-            assertStored(sender.send(request.build()), term);
+            assertStored(sender.send(withoutCommands(term)), term);
             TermIndex last = log().getLastEntryTermIndex();
 
             told.committed(new LogPosition(term - 1, last.getIndex()));

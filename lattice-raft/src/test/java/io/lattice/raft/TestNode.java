@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.lattice.proto.command.Command;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.proto.command.RaiseLevel;
 import io.lattice.proto.etcdserverpb.HashKVResponse;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -18,6 +19,7 @@ import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.raft.write.TestSettings;
 import io.lattice.raft.write.WriteSettings;
+import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.query.QueryExecutor;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -344,8 +346,23 @@ public final class TestNode implements AutoCloseable {
 
     /// Starts a put; completes with the revision.
     CompletableFuture<Long> putAsync(String key, String value) {
+        return propose(putOf(key, value));
+    }
+
+    /// Raises the group to this version's feature level, as a whole node would.
+    void raiseLevel() {
+        Command command =
+                Command.newBuilder()
+                        .setRaiseLevel(RaiseLevel.newBuilder().setLevel(FeatureLevel.own()))
+                        .build();
+        Awaitility.await()
+                .atMost(TestNodes.LIMIT)
+                .ignoreExceptions()
+                .until(() -> propose(command).get(CALL_SECONDS, TimeUnit.SECONDS) >= 0);
+    }
+
+    private CompletableFuture<Long> propose(Command command) {
         CompletableFuture<Long> revision = new CompletableFuture<>();
-        Command command = putOf(key, value);
         handle.proposer()
                 .propose(
                         command,

@@ -289,8 +289,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         });
     }
 
-    /// Streams a snapshot of the tenant's data from this node's local state. As in etcd, a node
-    /// that has lost contact with the others can therefore still be backed up.
+    /// Streams a snapshot of the tenant's data from this node's state.
     @Override
     public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
         snapshots.begin(

@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.Tenants;
+import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.proto.etcdserverpb.SnapshotResponse;
@@ -24,6 +25,7 @@ import io.lattice.statemachine.storage.DamagedFileException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -51,6 +53,9 @@ final class SnapshotStream implements ResponseMemory.Holder {
     /// The interval between checks whether the store is about to be replaced. The replacement waits
     /// for all read views to close.
     private static final long POLL_MS = 1_000;
+
+    /// How long a snapshot waits for the writes that other members have acknowledged.
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(1);
 
     /// etcdctl takes a snapshot from one member only, and would repeat an UNAVAILABLE call without end.
     private static final Status DAMAGED =
@@ -107,6 +112,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
     /// Sends everything and ends the call.
     void run() {
         try {
+            catchUp();
             ResponseMemory.Claim claim = memory.claim(MEMORY_BYTES, this);
             try (Activity.Run run = Activity.BACKUP.begin()) {
                 await(claim::isHeld, group.store());
@@ -120,6 +126,20 @@ final class SnapshotStream implements ResponseMemory.Holder {
             Status status = e instanceof DamagedFileException ? DAMAGED : ErrorMapper.status(e);
             LOG.info("a snapshot ends early: {}", status);
             call.onError(status.asRuntimeException());
+        }
+    }
+
+    /// Waits until this member has all acknowledged writes. As in etcd, a member without a majority can still be backed up.
+    private void catchUp() {
+        try {
+            Blocking.catchUp(group, Blocking.deadline(CATCH_UP_TIMEOUT));
+        } catch (StatusRuntimeException e) {
+            LOG.warn(
+                    "this node cannot confirm that it has the latest writes, so the snapshot may lack some: {}. If the cluster has a majority, save the snapshot from another node.",
+                    e.getStatus().getDescription());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("interrupted");
         }
     }
 

@@ -13,7 +13,8 @@ enum Defect {
                     "forceNothing")),
 
     /// A leader takes its own word for it that it leads.
-    STALE_READ(new Detour("io.lattice.raft.read.ReadIndex", "ReadRound.confirm", "confirmAlone")),
+    STALE_READ(
+            new Detour("io.lattice.raft.read.LeaderInquiry", "Voters.isMajority", "confirmAlone")),
 
     /// A watch stream now and then lacks an event.
     DROPPED_EVENT(

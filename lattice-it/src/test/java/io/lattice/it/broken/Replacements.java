@@ -22,6 +22,7 @@ import java.io.OutputStream;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -66,7 +67,7 @@ public final class Replacements {
 
     public static void forceNothing(FileChannel file, boolean metadata) {}
 
-    public static boolean confirmAlone(Object round, String voter) {
+    public static boolean confirmAlone(Object voters, Collection<String> confirmed) {
         return true;
     }
 

@@ -52,6 +52,9 @@ final class PeerClient implements AutoCloseable {
     /// The maximum number of requests in flight. Further requests fail immediately.
     private static final int PENDING_MAX = 10_000;
 
+    /// The number of health reports over which the round-trip time is measured.
+    private static final int ROUND_TRIPS = 8;
+
     private static final PeerReply NOT_APPENDED =
             PeerReply.newBuilder()
                     .setForward(
@@ -70,6 +73,7 @@ final class PeerClient implements AutoCloseable {
     private final Runnable failing;
     private final Runnable streamEnded;
     private final Map<Long, Caller> pending = new HashMap<>();
+    private final RecentMinimum roundTrip = new RecentMinimum(ROUND_TRIPS);
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
     private long lastId;
@@ -121,7 +125,10 @@ final class PeerClient implements AutoCloseable {
     ///
     /// @param request the request without an id, which this method assigns
     void send(PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback) {
-        Caller caller = new Caller(callback, request.hasForward());
+        Caller caller =
+                new Caller(
+                        request.getTerm().hasHealth() ? timed(callback) : callback,
+                        request.hasForward());
         boolean refused;
         boolean sent = false;
         synchronized (this) {
@@ -139,6 +146,22 @@ final class PeerClient implements AutoCloseable {
             }
             caller.fail(/* mayHaveLeft= */ false);
         }
+    }
+
+    /// Measures a health report. Reports are exchanged regularly and one at a time, and their response waits for nothing.
+    private Consumer<@Nullable PeerReply> timed(Consumer<@Nullable PeerReply> callback) {
+        long sentNanos = clock.getAsLong();
+        return reply -> {
+            if (reply != null) {
+                roundTrip.add(clock.getAsLong() - sentNanos);
+            }
+            callback.accept(reply);
+        };
+    }
+
+    /// Returns the shortest recent round-trip time, or 0 if it is unknown or the link is down.
+    synchronized long roundTripNanos() {
+        return link == LinkState.OPEN ? roundTrip.get() : 0;
     }
 
     /// Sends a request on the open stream, opening one if necessary. Returns false if the stream

@@ -104,6 +104,12 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         return connection == null ? LinkState.CLOSED : connection.client().state();
     }
 
+    /// Returns the shortest recent round-trip time to a node, or 0 if it is unknown or the link is down.
+    public long roundTripNanos(String nodeId) {
+        Connection connection = connections.get(nodeId);
+        return connection == null ? 0 : connection.client().roundTripNanos();
+    }
+
     private @Nullable PeerClient client(String nodeId) {
         String address = addressOf.apply(nodeId);
         return address == null

@@ -5,6 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.lattice.proto.peer.Announcement;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
@@ -20,12 +21,12 @@ import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.proto.peer.ReadIndexReply;
+import io.lattice.proto.peer.ReadIndexRequest;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import io.lattice.proto.peer.StoredReply;
 import io.lattice.proto.peer.TermReply;
 import io.lattice.proto.peer.TermRequest;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -41,17 +42,19 @@ public final class PeerServer {
     /// Handles the requests that other nodes send to this node for one Raft group. The methods are
     /// called on a gRPC thread. Each callback runs once, on any thread.
     public interface Handler {
-        /// Returns this node's current term in the group. Returns 0 before the group runs, or if
-        /// `raftId` is not this node's identity.
-        long term(String raftId);
+        /// Returns this node's current term in the group, and how much it has stored. The term is 0 before the group runs,
+        /// while this node may not vote, and if `raftId` is not this node's identity.
+        TermReply term(String raftId);
+
+        /// Handles the leader's announcement that it has stored an entry.
+        void announced(Announcement told);
 
         /// Handles the leader's notification that an entry is committed. This node may not have
         /// stored the entry yet.
         void committed(Committed told);
 
-        /// Responds with the read index, up to which a follower must have applied the log. Responds
-        /// with empty if this node cannot prove that it leads.
-        void readIndex(Consumer<OptionalLong> callback);
+        /// Responds with the read index, up to which a follower must have applied the log, if this node leads.
+        void readIndex(ReadIndexRequest request, Consumer<ReadIndexReply> callback);
 
         /// Appends a follower's proposal to the log.
         void forward(ForwardRequest request, Consumer<ForwardReply> callback);
@@ -126,25 +129,20 @@ public final class PeerServer {
                     TermRequest term = request.getTerm();
                     if (term.hasCommitted()) {
                         handler.committed(term.getCommitted());
+                    } else if (term.hasAnnounced()) {
+                        handler.announced(term.getAnnounced());
                     } else if (term.hasHealth()) {
                         HealthReport own = handler.health(term.getHealth());
                         send(own == null ? reply : reply.setHealth(own));
                     } else if (term.hasHash()) {
                         handler.hash(term.getHash(), hash -> send(reply.setHash(hash)));
                     } else {
-                        send(
-                                reply.setTerm(
-                                        TermReply.newBuilder()
-                                                .setTerm(handler.term(term.getRaftId()))));
+                        send(reply.setTerm(handler.term(term.getRaftId())));
                     }
                 }
                 case READ_INDEX ->
-                        handler.readIndex(index ->
-                                send(
-                                        reply.setReadIndex(
-                                                ReadIndexReply.newBuilder()
-                                                        .setConfirmed(index.isPresent())
-                                                        .setIndex(index.orElse(0)))));
+                        handler.readIndex(
+                                request.getReadIndex(), index -> send(reply.setReadIndex(index)));
                 case FORWARD ->
                         handler.forward(
                                 request.getForward(),

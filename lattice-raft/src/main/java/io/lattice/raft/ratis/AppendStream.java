@@ -3,7 +3,6 @@ package io.lattice.raft.ratis;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.lattice.raft.write.RecentMinimum;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -39,9 +38,6 @@ final class AppendStream {
     private static final long LONG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int SHORT_PAUSES = 240;
 
-    /// The number of requests over which the round-trip time is measured.
-    private static final int ROUND_TRIPS = 8;
-
     /// The first index of a request without entries.
     static final long NO_ENTRY = -1;
 
@@ -53,7 +49,6 @@ final class AppendStream {
     private final BiConsumer<Long, AppendEntriesReplyProto> responses;
     private final Runnable broken;
 
-    private final RecentMinimum roundTrip = new RecentMinimum(ROUND_TRIPS);
     private volatile @Nullable Call call;
 
     // Since the last response.
@@ -67,8 +62,7 @@ final class AppendStream {
     /// @param firstIndex the first entry that got no response, or [#NO_ENTRY]
     record Failure(Status status, long firstIndex) {}
 
-    private record Request(
-            long callId, long firstIndex, int bytes, long sentNanos, Timekeeper.Context timer) {}
+    private record Request(long callId, long firstIndex, int bytes, Timekeeper.Context timer) {}
 
     /// Creates a stream, which is opened by the first request.
     ///
@@ -157,11 +151,6 @@ final class AppendStream {
         return failures > 0;
     }
 
-    /// Returns the shortest time that a recent request took, or 0 if that is unknown. Thread-safe.
-    long roundTripNanos() {
-        return roundTrip.get();
-    }
-
     /// Returns the number of requests in flight. Thread-safe.
     int requestsInFlight() {
         Call current = call;
@@ -225,7 +214,6 @@ final class AppendStream {
                                     ? NO_ENTRY
                                     : request.getEntries(0).getIndex(),
                             size,
-                            System.nanoTime(),
                             latency.time()));
             grpc.sendMessage(request);
         }
@@ -254,7 +242,6 @@ final class AppendStream {
                 bytes.addAndGet(-oldest.bytes());
                 requests.decrementAndGet();
                 oldest.timer().stop();
-                roundTrip.add(progressNanos - oldest.sentNanos());
                 firstIndex = oldest.firstIndex();
             }
             responses.accept(firstIndex, response);

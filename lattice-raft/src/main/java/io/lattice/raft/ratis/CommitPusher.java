@@ -13,7 +13,8 @@ import io.lattice.statemachine.apply.LogPosition;
 /// A proposal is a batch of client commands from one node. Followers forward their proposals to the
 /// leader, which can combine several of them in one log entry. A follower that forwarded one of
 /// them learns of the commit from the response to that proposal. The other followers get a separate
-/// message. If that message is lost, the next entry or heartbeat brings the commit index.
+/// message. If that message is lost, the next entry or heartbeat brings the commit index. A follower to which
+/// the entry was announced needs no message ([AnnouncedCommit]).
 ///
 /// Thread-safe. This class only enqueues messages.
 public final class CommitPusher implements CommitNotifier {
@@ -31,7 +32,7 @@ public final class CommitPusher implements CommitNotifier {
     }
 
     @Override
-    public void announce(LogPosition committed) {
-        appenders.all().forEach(appender -> appender.announce(committed));
+    public void tellAll(LogPosition committed) {
+        appenders.all().forEach(appender -> appender.tellCommitted(committed));
     }
 }

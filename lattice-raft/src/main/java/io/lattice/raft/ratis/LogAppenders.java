@@ -1,7 +1,6 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.raft.write.Voters;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -67,21 +66,6 @@ public final class LogAppenders {
             }
         }
         return least;
-    }
-
-    /// Returns the round-trip time to the voter that completes a majority, or 0 if it is unknown.
-    public long roundTripNanos(Voters voters) {
-        long[] nanos = new long[voters.current().size()];
-        int known = 0;
-        for (String voter : voters.current()) {
-            PushingAppender appender = newest.get(voter);
-            if (appender != null && appender.isResponding()) {
-                nanos[known++] = appender.roundTripNanos();
-            }
-        }
-        Arrays.sort(nanos, 0, known);
-        int needed = nanos.length / 2;
-        return needed == 0 || known < needed ? 0 : nanos[needed - 1];
     }
 
     /// Creates the appender for a follower and remembers it.

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
 /// The methods that other classes call are thread-safe and never block. The holder of `sending`
 /// must never take the server's monitor, because a leader that steps down holds it while it waits
 /// for the appender's thread.
-final class PushingAppender extends LogAppenderBase {
+final class PushingAppender extends LogAppenderBase implements DirectCommit.Announcer {
     private static final Logger LOG = LoggerFactory.getLogger(PushingAppender.class);
 
     /// A request ends with the entry that reaches this size.
@@ -63,10 +63,10 @@ final class PushingAppender extends LogAppenderBase {
     private static final int REQUEST_ENTRIES_MAX = 1_024;
 
     private static final int BYTES_IN_FLIGHT_MAX = 2 << 20;
-    private static final int REQUESTS_IN_FLIGHT_MAX = 8;
+    private static final int REQUESTS_IN_FLIGHT_MAX = 24;
 
-    /// Heartbeats measure the round-trip time, so one is sent this often even while entries flow.
-    private static final long MEASURING_MS = 500;
+    /// A follower asks for a repair in its response to a heartbeat, so one is sent this often even while entries flow.
+    private static final long HEARTBEAT_MS_MAX = 500;
 
     /// Larger entries are left to the appender's thread, because encoding them takes time.
     private static final int AT_ONCE_BYTES_MAX = 256 << 10;
@@ -89,7 +89,7 @@ final class PushingAppender extends LogAppenderBase {
     /// Responses that the appender's thread has to handle; no more than there were requests.
     private final Queue<Rejection> rejections = new ConcurrentLinkedQueue<>();
 
-    /// The latest commit index sent to the follower in the response to a forwarded proposal.
+    /// The last index that needs no commit notification: it was announced, or is in the response to a forwarded proposal.
     private final AtomicLong told = new AtomicLong(-1);
 
     /// Whether the follower gets no entries at present, so that a new entry needn't wake the
@@ -345,6 +345,12 @@ final class PushingAppender extends LogAppenderBase {
             entries.pause();
         }
         continueAt(next);
+        if (!response.getIsHearbeat()
+                && response.getFollowerCommit() > getFollower().getMatchIndex()) {
+            // The follower has committed an announced entry, and its acknowledgement was lost.
+            // Ratis refuses the repetition, but a heartbeat's response acknowledges the entry.
+            triggerHeartbeat();
+        }
     }
 
     private void continueAt(long index) {
@@ -470,7 +476,7 @@ final class PushingAppender extends LogAppenderBase {
 
     private void sendHeartbeatIfDue() throws IOException {
 
-        boolean due = getHeartbeatWaitTimeMs() <= 0 || isMeasurementDue();
+        boolean due = getHeartbeatWaitTimeMs() <= 0 || isHeartbeatOld();
         if (!due || heartbeats.pauseNanos() > 0) {
             return;
         }
@@ -481,9 +487,9 @@ final class PushingAppender extends LogAppenderBase {
         send(heartbeats, List.of(), inFlight ? null : getPrevious(getFollower().getNextIndex()));
     }
 
-    private boolean isMeasurementDue() {
+    private boolean isHeartbeatOld() {
         return heartbeats.requestsInFlight() == 0
-                && getFollower().getLastHeartbeatSendTime().elapsedTimeMs() >= MEASURING_MS;
+                && getFollower().getLastHeartbeatSendTime().elapsedTimeMs() >= HEARTBEAT_MS_MAX;
     }
 
     /// Returns false if this node has stopped leading: it may have read entries of another leader.
@@ -543,11 +549,6 @@ final class PushingAppender extends LogAppenderBase {
         return isRunning() && !isSilent();
     }
 
-    /// Returns the time that a heartbeat takes, or 0 if that is unknown.
-    long roundTripNanos() {
-        return heartbeats.roundTripNanos();
-    }
-
     /// Returns why the follower is silent, as far as that is known.
     String trouble() {
         return heartbeats.isFailing() ? PeerAvailability.describe(failure) : "no response";
@@ -582,9 +583,17 @@ final class PushingAppender extends LogAppenderBase {
     }
 
     /// Sends the follower a commit notification, unless it has been notified already or is silent.
-    void announce(LogPosition committed) {
+    void tellCommitted(LogPosition committed) {
         if (committed.index() > told.get() && !isSilent()) {
             teller.tell(follower, committed);
+        }
+    }
+
+    @Override
+    public void announce(TermIndex entry) {
+        if (!isSilent()
+                && teller.announce(follower, new LogPosition(entry.getTerm(), entry.getIndex()))) {
+            told.accumulateAndGet(entry.getIndex(), Math::max);
         }
     }
 

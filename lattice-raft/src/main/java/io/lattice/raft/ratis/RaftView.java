@@ -4,6 +4,7 @@ import io.lattice.raft.write.LeadershipView;
 import io.lattice.raft.write.Voters;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
@@ -25,13 +26,17 @@ import org.jspecify.annotations.Nullable;
 public final class RaftView implements LeadershipView {
     private final String raftId;
     private final RaftPeerId peerId;
+    private final BooleanSupplier emptied;
+    private final Announcements announcements = new Announcements();
     private volatile RaftServer.@Nullable Division division;
     private volatile BooleanSupplier unfit = () -> false;
 
     /// Creates a view whose division is not open yet.
     ///
     /// @param raftId this node's Raft identity
-    public RaftView(String raftId) {
+    /// @param emptied tests whether this identity has given up an earlier log of the group, and may not vote yet
+    public RaftView(String raftId, BooleanSupplier emptied) {
+        this.emptied = emptied;
         this.raftId = raftId;
         this.peerId = RaftPeerId.valueOf(raftId);
     }
@@ -152,6 +157,20 @@ public final class RaftView implements LeadershipView {
     @Override
     public long committedIndex() {
         return division().getRaftLog().getLastCommittedIndex();
+    }
+
+    @Override
+    public boolean mayConfirm() {
+        return isOpen() && !emptied.getAsBoolean();
+    }
+
+    public Announcements announcements() {
+        return announcements;
+    }
+
+    @Override
+    public Map<String, Long> announced(long term) {
+        return announcements.of(term);
     }
 
     public long appliedIndex() {

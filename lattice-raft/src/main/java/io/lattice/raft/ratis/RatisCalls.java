@@ -44,6 +44,7 @@ public final class RatisCalls implements LocalDivision {
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
     private final CommitLatch commits = new CommitLatch(this::storedIndex, this::commit);
+    private final AnnouncedCommit announced = new AnnouncedCommit(this::commit);
 
     public RatisCalls(RaftServer server, RaftGroupId groupId) {
         this.server = server;
@@ -95,8 +96,16 @@ public final class RatisCalls implements LocalDivision {
         commits.tell(position);
     }
 
+    @Override
+    public void announced(LogPosition stored) {
+        announced.announced(stored);
+    }
+
     /// Reports that this node has stored more of the leader's log.
-    public void stored() {
+    ///
+    /// @param acknowledged the leader's term, and the last index that this node acknowledges to it
+    public void stored(LogPosition acknowledged) {
+        announced.acknowledged(acknowledged);
         commits.release();
     }
 

@@ -10,6 +10,7 @@ import io.lattice.raft.peer.PeerServer;
 import io.lattice.raft.peer.PeerTls;
 import io.lattice.raft.peer.StoredVotes;
 import io.lattice.raft.peer.StrayCalls;
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -85,7 +86,9 @@ public final class RatisServer {
 
         /// Reports that this node, as a follower, has written more of a group's log to disk. Does
         /// not block.
-        void stored(RaftGroupId group);
+        ///
+        /// @param acknowledged the leader's term, and the last index that this node acknowledges to it
+        void stored(RaftGroupId group, LogPosition acknowledged);
 
         /// Reports that the leader contradicts this node's log ([DivergenceCheck]). Does not block.
         void diverged(RaftGroupId group, String evidence);

@@ -1,10 +1,10 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.raft.peer.StoredVotes;
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import java.time.Duration;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.ratis.conf.Parameters;
@@ -43,7 +43,7 @@ record RatisTransport(
         Predicate<RaftGroupId> mayStand,
         Function<RaftGroupId, LatticeStateMachine> machines,
         Duration forgottenAfter,
-        Consumer<RaftGroupId> stored,
+        BiConsumer<RaftGroupId, LogPosition> stored,
         BiConsumer<RaftGroupId, String> diverged) {
     private static final String PARAMETER = "lattice.transport";
 

@@ -1,6 +1,7 @@
 package io.lattice.raft.ratis;
 
 import io.lattice.raft.ratis.AppendBatch.Waiting;
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
@@ -21,10 +22,12 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -85,7 +88,7 @@ final class SerializedAppends {
     private final Predicate<RaftGroupId> installing;
     private final Responder responder;
     private final Duration forgottenAfter;
-    private final Consumer<RaftGroupId> stored;
+    private final BiConsumer<RaftGroupId, LogPosition> stored;
     private final Consumer<RaftGroupId> beforeVote;
     private final Consumer<RaftGroupId> syncVote;
     private final Confirmations confirmations;
@@ -135,7 +138,7 @@ final class SerializedAppends {
             Predicate<RaftGroupId> installing,
             Responder responder,
             Duration forgottenAfter,
-            Consumer<RaftGroupId> stored,
+            BiConsumer<RaftGroupId, LogPosition> stored,
             Consumer<RaftGroupId> beforeVote,
             Consumer<RaftGroupId> syncVote,
             DivergenceCheck divergence) {
@@ -158,7 +161,7 @@ final class SerializedAppends {
     /// @param forgottenAfter the timeout after which an append counts as dropped. Ratis drops
     ///     pending appends when it installs a snapshot or closes a group, and never responds to
     ///     them
-    /// @param stored is called when more of a group's log is on disk; must not block
+    /// @param stored receives the leader's term and the last index of each append that this node acknowledges; must not block
     /// @param beforeVote is called before a request that may store a term or a vote
     /// @param syncVote makes a group's term and vote durable, so that no event loop has to
     static RaftServer before(
@@ -167,7 +170,7 @@ final class SerializedAppends {
             Predicate<RaftGroupId> installing,
             Responder responder,
             Duration forgottenAfter,
-            Consumer<RaftGroupId> stored,
+            BiConsumer<RaftGroupId, LogPosition> stored,
             Consumer<RaftGroupId> beforeVote,
             Consumer<RaftGroupId> syncVote,
             DivergenceCheck divergence) {
@@ -411,8 +414,9 @@ final class SerializedAppends {
         }
         return reply.whenComplete((done, failure) -> {
             next(group, turns);
-            if (failure == null) {
-                stored.accept(group);
+            if (failure == null && done.getResult() == AppendResult.SUCCESS) {
+                stored.accept(
+                        group, new LogPosition(request.getLeaderTerm(), done.getMatchIndex()));
             }
         });
     }

@@ -18,22 +18,43 @@ public final class ApplyWait {
     /// More accumulate only if applying is stuck.
     static final int WAITING_MAX = 100_000;
 
+    /// The arrival number of a waiter that is no read.
+    private static final long NO_READ = Long.MAX_VALUE;
+
     private final PriorityQueue<Waiter> waiters =
             new PriorityQueue<>(Comparator.comparingLong(Waiter::index));
     private volatile long applied = -1;
+
+    /// The number of reads that have ever waited. Guarded by this.
+    private long arrivals;
 
     /// Runs `ready` once `index` is applied. If it is already applied, `ready` runs immediately on
     /// this thread. Otherwise it runs on the apply thread, where it must not block. Calls `failed`
     /// instead if too many callbacks are waiting (immediately), or when `deadlineNanos` passes.
     public void await(
             long index, long deadlineNanos, Runnable ready, Consumer<ProposalFailure> failed) {
+        await(index, true, deadlineNanos, ready, failed);
+    }
+
+    private void await(
+            long index,
+            boolean read,
+            long deadlineNanos,
+            Runnable ready,
+            Consumer<ProposalFailure> failed) {
         boolean refused = false;
         if (applied < index) {
             synchronized (this) {
                 if (applied < index) {
                     refused = waiters.size() >= WAITING_MAX;
                     if (!refused) {
-                        waiters.add(new Waiter(index, deadlineNanos, ready, failed));
+                        waiters.add(
+                                new Waiter(
+                                        index,
+                                        read ? ++arrivals : NO_READ,
+                                        deadlineNanos,
+                                        ready,
+                                        failed));
                         return;
                     }
                 }
@@ -65,10 +86,36 @@ public final class ApplyWait {
         } else if (System.nanoTime() - deadlineNanos < 0) {
             await(
                     seen + 1,
+                    false,
                     deadlineNanos,
                     () -> testAfterEachEntry(condition, deadlineNanos, held),
                     _ -> {});
         }
+    }
+
+    long applied() {
+        return applied;
+    }
+
+    synchronized boolean hasReads() {
+        return !waiters.isEmpty() && waiters.stream().anyMatch(waiter -> waiter.arrival != NO_READ);
+    }
+
+    /// Returns a mark that stands for the reads that have arrived so far.
+    synchronized long mark() {
+        return arrivals;
+    }
+
+    /// Lets the reads before a mark wait for no more than a read index that was requested after that mark.
+    void lower(long mark, long index) {
+        synchronized (this) {
+            List<Waiter> lowered = new ArrayList<>();
+            waiters.removeIf(w -> w.arrival <= mark && w.index > index && lowered.add(w));
+            for (Waiter w : lowered) {
+                waiters.add(new Waiter(index, w.arrival, w.deadlineNanos, w.ready, w.failed));
+            }
+        }
+        advance(applied);
     }
 
     public void advance(long index) {
@@ -110,5 +157,9 @@ public final class ApplyWait {
     }
 
     private record Waiter(
-            long index, long deadlineNanos, Runnable ready, Consumer<ProposalFailure> failed) {}
+            long index,
+            long arrival,
+            long deadlineNanos,
+            Runnable ready,
+            Consumer<ProposalFailure> failed) {}
 }

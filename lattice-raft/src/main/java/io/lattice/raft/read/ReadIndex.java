@@ -1,12 +1,11 @@
 package io.lattice.raft.read;
 
-import io.lattice.proto.peer.PeerReply;
-import io.lattice.proto.peer.PeerRequest;
+import io.lattice.proto.peer.ReadIndexReply;
 import io.lattice.proto.peer.ReadIndexRequest;
-import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.peer.PeerSender;
-import io.lattice.raft.write.BatchPacer;
+import io.lattice.raft.write.Distances;
 import io.lattice.raft.write.LeadershipView;
+import io.lattice.raft.write.Overlap;
 import io.lattice.raft.write.Pauses;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Voters;
@@ -14,6 +13,7 @@ import io.lattice.statemachine.metrics.Count;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -23,31 +23,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes reads linearizable with Raft's read index protocol. It finds the log index that a read
-/// must see, and proves that this was the latest commit index at some instant after the read
-/// arrived. Ratis' own linearizable read is not used, because it can respond without contacting any
-/// other node.
+/// Makes reads linearizable with Raft's read index protocol. It finds a log index that covers every write that was
+/// acknowledged before a read arrived. The read runs once that index is applied on this node. Ratis' own linearizable read is
+/// not used, because it can respond without contacting any other node.
 ///
-/// Reads are batched into rounds. A round takes all waiting reads, and later reads wait for the
-/// next round. The next round starts when the current one has ended and [BatchPacer] considers it
-/// worth its cost. If the current round is slow, the next one starts concurrently. On the leader, a
-/// round does the following:
+/// An index is valid if these three things have happened after the read's arrival, in any order:
 ///
-/// 1. It records the term t, checks that this node is the leader and ready, and checks that the
-///    term is still t.
-/// 2. It records the commit index c.
-/// 3. It asks other voters for their terms, and waits until a majority, including this node, has
-///    responded with t. It first asks only as many voters as it needs, preferring those that
-///    responded in the last round. It asks the rest only if these do not respond soon.
+/// 1. The ready leader of a term t has read its [CoveringIndex].
+/// 2. That leader has read its configuration.
+/// 3. Each member of a majority of that configuration has had the term t.
 ///
-/// This is safe for the following reason. A leader of a later term that was elected before the
-/// round began would have a majority at its term, because a node raises its stored term before it
-/// votes. That majority would overlap with the one that responded with t. So no such leader exists,
-/// and c covers every write acknowledged before the round. Responses with lower terms do not count,
-/// because a node reports term 0 while it starts.
+/// A write of a later term that was acknowledged before the read would need an earlier election. Its majority would have
+/// raised their terms, because a node stores its term before it votes, and would overlap with the majority that still had t.
+/// So there is no such write, and the index covers all others. Lower terms do not count, because a node reports term 0
+/// while it starts, and while it may have forgotten a term.
 ///
-/// On a follower, a round asks the leader for such an index. In both cases, the reads run once that
-/// index is applied on this node.
+/// Reads are batched into rounds. A round takes all waiting reads, and later reads wait for the next round ([RoundTiming]).
+/// If a round is slow, the next one starts concurrently. [LeaderInquiry] and [FollowerInquiry] send a round's messages.
 ///
 /// Safety does not depend on response times, so a round has no timeout of its own. Whatever the
 /// latency, a response serves only the reads of the round that requested it, and no later ones. A
@@ -66,9 +58,6 @@ public final class ReadIndex {
 
     private static final int DOUBLINGS_MAX = 5;
 
-    /// The longest time for which reads wait for further reads to share their round.
-    private static final long COMPANY_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(8);
-
     /// The duration from which a round counts as slow. etcd repeats its request after this time.
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -79,18 +68,20 @@ public final class ReadIndex {
     private static final int WAITING_MAX = 100_000;
 
     private final LeadershipView raft;
-    private final PeerSender peers;
+    private final Members members;
     private final ApplyWait applyWait;
+    private final ApplyStall stall;
     private final Pauses pauses;
     private final Consumer<String> diverged;
 
-    /// The voter that most recently completed a quorum. It is asked first.
-    private volatile String quickest = "";
-
     // All guarded by this.
-    private final BatchPacer pacer = new BatchPacer(COMPANY_NANOS_MAX);
+    private final RoundTiming timing;
     private List<WaitingRead> waiting = new ArrayList<>();
     private final ArrayDeque<ReadRound> underWay = new ArrayDeque<>();
+
+    /// Whether a follower wants an exact index from the next round.
+    private boolean exactWanted;
+
     private boolean alarmSet;
     private boolean stopped;
 
@@ -99,12 +90,15 @@ public final class ReadIndex {
     public ReadIndex(
             LeadershipView raft,
             PeerSender peers,
+            Distances distances,
             ApplyWait applyWait,
             Pauses pauses,
             Consumer<String> diverged) {
         this.diverged = diverged;
         this.raft = raft;
-        this.peers = peers;
+        this.members = new Members(raft, peers, distances, pauses);
+        this.timing = new RoundTiming(distances);
+        this.stall = new ApplyStall(applyWait, this::join, pauses.nanos());
         this.applyWait = applyWait;
         this.pauses = pauses;
     }
@@ -140,7 +134,52 @@ public final class ReadIndex {
         applyWait.giveBack();
     }
 
-    /// Confirms this node's own leadership, for example for a follower's read. The callback
+    /// Responds to a follower's request. The response is immediate if this node leads in the follower's term, and forms a
+    /// majority with the follower and its witnesses. Otherwise it follows a round.
+    public void respond(
+            ReadIndexRequest request, long deadlineNanos, Consumer<ReadIndexReply> callback) {
+        ReadIndexReply direct = directResponse(request);
+        if (direct != null) {
+            callback.accept(direct);
+            return;
+        }
+        synchronized (this) {
+            exactWanted |= request.getExact();
+        }
+        confirmLeadership(
+                deadlineNanos,
+                index ->
+                        callback.accept(
+                                ReadIndexReply.newBuilder()
+                                        .setConfirmed(index.isPresent())
+                                        .setIndex(index.orElse(0))
+                                        .build()));
+    }
+
+    private @Nullable ReadIndexReply directResponse(ReadIndexRequest request) {
+        long term = request.getTerm();
+        if (raft.term() != term || !raft.isReadyLeader()) {
+            return null;
+        }
+        CoveringIndex covering = CoveringIndex.of(raft, term);
+        long index = covering.given(Map.of());
+        Voters voters = raft.voters();
+        List<String> confirming = new ArrayList<>(List.of(raft.raftId(), request.getRaftId()));
+        boolean conditional = !voters.isMajority(confirming);
+        confirming.addAll(request.getWitnessesList());
+        if (raft.term() != term
+                || !voters.isMajority(confirming)
+                || (request.getExact() && index > covering.committed())) {
+            return null;
+        }
+        return ReadIndexReply.newBuilder()
+                .setConfirmed(true)
+                .setIndex(index)
+                .setConditional(conditional)
+                .build();
+    }
+
+    /// Confirms this node's own leadership by a round. The callback
     /// receives the read index, or empty if leadership was not confirmed.
     public void confirmLeadership(long deadlineNanos, Consumer<OptionalLong> callback) {
         join(
@@ -162,9 +201,7 @@ public final class ReadIndex {
                 refused = ProposalFailure.TOO_MANY_REQUESTS;
             } else {
                 waiting.add(waiter);
-                if (underWay.isEmpty()) {
-                    round = nextRound();
-                }
+                round = nextRound();
             }
         }
         if (refused != null) {
@@ -174,17 +211,16 @@ public final class ReadIndex {
         }
     }
 
-    /// Creates a round for the waiting reads, unless it is better to wait for more reads. No round
-    /// may be in flight. The caller holds the lock.
+    /// Creates a round for the waiting reads, unless it is better to wait. The caller holds the lock.
     private @Nullable ReadRound nextRound() {
         if (waiting.isEmpty() || stopped) {
             return null;
         }
-        long pause = pacer.nanosToWait(waiting.size(), pauses.nanos());
+        long pause = timing.nanosToWait(waiting.size(), underWay, pauses.nanos());
         if (pause == 0) {
             return takeRound();
         }
-        if (!alarmSet) {
+        if (!alarmSet && pause != Overlap.NEVER) {
             alarmSet = true;
             pauses.later(pause, this::pauseOver);
         }
@@ -193,8 +229,10 @@ public final class ReadIndex {
 
     /// Moves the waiting reads into a fresh round. The caller holds the lock.
     private ReadRound takeRound() {
-        pacer.began(waiting.size());
-        ReadRound round = new ReadRound(waiting, pauses.nanos());
+        timing.began(waiting.size());
+        boolean exact = exactWanted || stall.isStalled();
+        ReadRound round = new ReadRound(waiting, pauses.nanos(), exact, this::finish);
+        exactWanted = false;
         waiting = new ArrayList<>();
         underWay.addLast(round);
         return round;
@@ -204,7 +242,7 @@ public final class ReadIndex {
         ReadRound round;
         synchronized (this) {
             alarmSet = false;
-            round = underWay.isEmpty() ? nextRound() : null;
+            round = nextRound();
         }
         if (round != null) {
             begin(round);
@@ -214,7 +252,7 @@ public final class ReadIndex {
     private void begin(ReadRound round) {
         long term = raft.term();
         if (raft.isReadyLeader() && raft.term() == term) {
-            askVoters(round, term);
+            begin(round, new LeaderInquiry(members, round, term));
             return;
         }
         List<WaitingRead> refused;
@@ -229,66 +267,12 @@ public final class ReadIndex {
             // There is no leader to ask. tick() will start another round.
             return;
         }
-        round.leader = leader;
-        round.known = raft.committedIndex();
-        peers.send(
-                leader,
-                PeerRequest.newBuilder().setReadIndex(ReadIndexRequest.getDefaultInstance()),
-                reply -> onReadIndex(round, reply));
+        begin(round, new FollowerInquiry(members, round, leader, diverged));
     }
 
-    private void onReadIndex(ReadRound round, @Nullable PeerReply reply) {
-        if (reply == null || !reply.getReadIndex().getConfirmed()) {
-            round.leader = null;
-        } else if (reply.getReadIndex().getIndex() < round.known) {
-            diverged.accept(
-                    "the leader has committed up to entry %d, and this node up to entry %d"
-                            .formatted(reply.getReadIndex().getIndex(), round.known));
-        } else {
-            finish(round, reply.getReadIndex().getIndex());
-        }
-    }
-
-    private void askVoters(ReadRound round, long term) {
-        long committed = raft.committedIndex();
-        Voters voters = raft.voters();
-        round.committed = committed;
-        round.voters = voters;
-        round.term = term;
-        if (round.confirm(raft.raftId())) {
-            finishLeading(round);
-            return;
-        }
-        ask(round, round.enoughOf(raft.raftId(), quickest));
-    }
-
-    private void ask(ReadRound round, List<String> voters) {
-        for (String voter : voters) {
-            peers.send(
-                    voter,
-                    PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(voter)),
-                    reply -> onTerm(round, voter, reply));
-        }
-    }
-
-    private void onTerm(ReadRound round, String voter, @Nullable PeerReply reply) {
-        if (round.done) {
-            return;
-        }
-        if (reply == null || reply.getTerm().getTerm() != round.term) {
-            // If the voter has a higher term, this node will soon adopt it, which ends the round.
-            round.refuse(voter);
-            ask(round, round.rest());
-        } else if (round.confirm(voter)) {
-            quickest = voter;
-            finishLeading(round);
-        }
-    }
-
-    private void finishLeading(ReadRound round) {
-        if (raft.term() == round.term) {
-            finish(round, round.committed);
-        }
+    private static void begin(ReadRound round, Inquiry inquiry) {
+        round.inquiry = inquiry;
+        inquiry.begin();
     }
 
     private void finish(ReadRound round, long index) {
@@ -299,8 +283,8 @@ public final class ReadIndex {
             }
             long now = pauses.nanos();
             end(round, now);
-            pacer.ended(now);
-            next = underWay.isEmpty() ? nextRound() : null;
+            timing.confirmed(round, now);
+            next = nextRound();
         }
         try {
             if (next != null) {
@@ -329,6 +313,7 @@ public final class ReadIndex {
     ///
     /// @return whether a round is in flight
     public boolean tick(long nowNanos) {
+        stall.tick(nowNanos);
         List<WaitingRead> late = new ArrayList<>();
         List<ReadRound> slow;
         ReadRound next;
@@ -338,7 +323,7 @@ public final class ReadIndex {
             }
             giveUp(nowNanos, late);
             slow = List.copyOf(underWay);
-            next = !waiting.isEmpty() && isNextDue(nowNanos) ? takeRound() : null;
+            next = !waiting.isEmpty() && isNextDue(nowNanos) ? takeRound() : nextRound();
         }
         for (WaitingRead waiter : late) {
             // As in etcd, a read that times out also counts as slow.
@@ -347,7 +332,7 @@ public final class ReadIndex {
             waiter.failed().accept(ProposalFailure.TIMED_OUT);
         }
         for (ReadRound round : slow) {
-            ask(round, round.due(nowNanos));
+            round.tick(nowNanos);
         }
         if (next != null) {
             LOG.debug("read index: a round begins beside {} slow ones", slow.size());
@@ -378,7 +363,7 @@ public final class ReadIndex {
         List<WaitingRead> again = new ArrayList<>();
         for (ReadRound round : slow) {
             late.addAll(round.removeIf(waiter -> waiter.isLate(nowNanos)));
-            if (round.waiters.isEmpty() || isOver(round)) {
+            if (round.waiters.isEmpty() || round.isOver()) {
                 end(round, nowNanos);
                 again.addAll(round.waiters);
             }
@@ -387,18 +372,6 @@ public final class ReadIndex {
             (waiter.isLate(nowNanos) ? late : again).add(waiter);
         }
         waiting = again;
-    }
-
-    /// Returns whether a round can no longer succeed: its term has ended, the leader has changed,
-    /// no leader was asked, or the leader has declined.
-    private boolean isOver(ReadRound round) {
-        long term = round.term;
-        if (term != 0) {
-            return raft.term() != term;
-        }
-        String asked = round.leader;
-        String leader = raft.leader();
-        return asked == null || (leader != null && !leader.equals(asked));
     }
 
     public void stop() {

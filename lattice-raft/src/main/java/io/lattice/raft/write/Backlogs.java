@@ -2,6 +2,7 @@ package io.lattice.raft.write;
 
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.raft.peer.RecentMinimum;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -9,6 +9,7 @@ import java.util.function.LongSupplier;
 /// While few commands are in flight, latency comes first: a batch waits neither for more commands nor
 /// for an earlier batch. Many commands in flight mean that the processors or the disks are the limit.
 /// Batches then go one at a time unless [Overlap] allows more, and wait for returning clients ([BatchPacer]).
+/// Between distant members, commands that are travelling do not count, because they occupy neither.
 /// Batches that are kept short ([Backlogs]) do not wait for clients.
 ///
 /// Not thread-safe: guarded by the proposer's lock.
@@ -19,7 +20,7 @@ final class BatchTiming {
     /// The number of commands in flight from which the node counts as busy.
     static final int BUSY_COMMANDS = 8;
 
-    /// A follower stores one request at a time, so a third entry would only queue up there.
+    /// A follower stores one request at a time, so a third entry would only queue up at a near one.
     static final int LIGHT_ENTRIES_MAX = 2;
 
     /// A batch of this age may be stuck. Commands that stay queued behind it survive a change of the leader.
@@ -31,6 +32,9 @@ final class BatchTiming {
     private final Overlap proposals = new Overlap();
     private LongSupplier roundTripNanos = () -> 0;
     private long retryNanos;
+
+    /// The kind of the batch that has ended last.
+    private Overlap latest = entries;
 
     /// The most commands that were in flight lately. It falls by one with each batch that has fewer.
     private int load;
@@ -44,7 +48,7 @@ final class BatchTiming {
         this.retryNanos = nowNanos;
     }
 
-    /// Sets the source of the round-trip time to this node's followers.
+    /// Sets the source of the time that a batch spends in the network.
     void measureDistanceBy(LongSupplier nanos) {
         roundTripNanos = nanos;
     }
@@ -53,9 +57,10 @@ final class BatchTiming {
     ///
     /// @param ageNanos the age of the oldest entry in flight
     long entrySpacing(int inFlight, long ageNanos) {
-        return inFlight < LIGHT_ENTRIES_MAX && overlapsAtOnce(ageNanos)
+        long travel = roundTripNanos.getAsLong();
+        return (inFlight < LIGHT_ENTRIES_MAX || Overlap.isFar(travel)) && overlapsAtOnce(ageNanos)
                 ? 0
-                : entries.entrySpacing(roundTripNanos.getAsLong());
+                : entries.spacing(travel);
     }
 
     /// Returns the least time between the starts of two forwarded proposals, or [Overlap#NEVER].
@@ -66,14 +71,20 @@ final class BatchTiming {
     }
 
     private boolean overlapsAtOnce(long ageNanos) {
-        return load < BUSY_COMMANDS && ageNanos < OVERDUE_NANOS;
+        long travel = roundTripNanos.getAsLong();
+        long overdue =
+                Overlap.isFar(travel)
+                        ? Math.max(travel + OVERDUE_NANOS, 2 * latest.averageNanos())
+                        : OVERDUE_NANOS;
+        return load < BUSY_COMMANDS && ageNanos < overdue;
     }
 
     /// Records that a batch was sent.
     ///
     /// @param inFlight the number of commands in all batches in flight
     void began(int commands, int inFlight) {
-        load = Math.clamp(inFlight, load - 1, 2 * BUSY_COMMANDS);
+        int working = latest.notTravelling(inFlight, roundTripNanos.getAsLong());
+        load = Math.clamp(working, load - 1, 2 * BUSY_COMMANDS);
         batches.began(commands);
     }
 
@@ -88,6 +99,7 @@ final class BatchTiming {
     }
 
     private void ended(Overlap overlap, long beganNanos, long nowNanos) {
+        latest = overlap;
         overlap.ended(nowNanos - beganNanos);
         batches.ended(nowNanos);
         backlogs.batchEnded(beganNanos, nowNanos);

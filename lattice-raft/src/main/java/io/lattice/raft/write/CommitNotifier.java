@@ -12,5 +12,5 @@ public interface CommitNotifier {
 
     /// Notifies every follower that an entry is committed, except those for which [#leaveToAnswer]
     /// has left that to a response.
-    void announce(LogPosition committed);
+    void tellAll(LogPosition committed);
 }

@@ -80,9 +80,8 @@ final class EntryProposer {
         }
         long spacing =
                 timing.entrySpacing(inFlight.size(), nowNanos - inFlight.getFirst().beganNanos());
-        if (spacing == Overlap.NEVER
-                || !Overlap.hasRoom(
-                        inFlight.size(), inFlight.stream().mapToLong(EntryInFlight::bytes).sum())) {
+        long bytes = inFlight.stream().mapToLong(EntryInFlight::bytes).sum();
+        if (!Overlap.hasRoom(spacing, inFlight.size(), bytes)) {
             return Overlap.NEVER;
         }
         EntryInFlight newest = inFlight.getLast();
@@ -216,7 +215,7 @@ final class EntryProposer {
             f.answerCommitted(position);
         }
         if (raft.isReadyLeader()) {
-            notifier.announce(position);
+            notifier.tellAll(position);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.lattice.raft.write;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Gives the proposer and the read index read-only access to this node's Raft state in one group:
@@ -22,6 +23,13 @@ public interface LeadershipView {
     @Nullable String leader();
 
     long committedIndex();
+
+    /// Returns whether this node's term may confirm a leader. It may not while this node could have forgotten a later term.
+    boolean mayConfirm();
+
+    /// Returns the last index that this node, as the leader of a term, has announced to each follower. The follower may
+    /// have committed that entry.
+    Map<String, Long> announced(long term);
 
     /// Returns the current voters. During a configuration change there are two sets, and a quorum
     /// needs a majority of each.

@@ -23,4 +23,8 @@ public interface LocalDivision {
     /// Lets the division apply its log up to `position`, which a leader has reported as committed,
     /// as soon as it has that entry on disk. Does nothing if this node is no longer a follower.
     void committed(LogPosition position);
+
+    /// Lets the division commit and apply its log up to an entry that a leader has announced, as far as it has acknowledged
+    /// the log to that leader.
+    void announced(LogPosition stored);
 }

@@ -81,9 +81,7 @@ final class ProposalForwarder {
             return isLightDue(nowNanos) || inFlight(Clients.ALL) == 0 ? 0 : Overlap.NEVER;
         }
         long spacing = timing.proposalSpacing(nowNanos - inFlight.getFirst().beganNanos);
-        return spacing != Overlap.NEVER && Overlap.hasRoom(inFlight.size(), bytesInFlight())
-                ? spacing
-                : Overlap.NEVER;
+        return Overlap.hasRoom(spacing, inFlight.size(), bytesInFlight()) ? spacing : Overlap.NEVER;
     }
 
     private boolean isLightDue(long nowNanos) {

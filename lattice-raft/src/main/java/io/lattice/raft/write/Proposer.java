@@ -132,7 +132,7 @@ public final class Proposer {
         }
     }
 
-    /// Sets the source of the round-trip time to this node's followers. Must be called before
+    /// Sets the source of the time that a batch spends in the network. Must be called before
     /// [#start].
     public void measureDistanceBy(LongSupplier roundTripNanos) {
         lock.lock();

@@ -72,13 +72,27 @@ public final class FakePeers implements PeerSender {
     /// One question and the way to answer it.
     public record Asked(String peer, PeerRequest request, Consumer<@Nullable PeerReply> callback) {
         public void term(long term) {
+            term(term, Integer.MAX_VALUE);
+        }
+
+        public void term(long term, long stored) {
             assertThat(request.hasTerm()).isTrue();
             callback.accept(
-                    PeerReply.newBuilder().setTerm(TermReply.newBuilder().setTerm(term)).build());
+                    PeerReply.newBuilder()
+                            .setTerm(TermReply.newBuilder().setTerm(term).setStored(stored))
+                            .build());
         }
 
         public void readIndex(long index) {
             readIndex(ReadIndexReply.newBuilder().setConfirmed(true).setIndex(index));
+        }
+
+        public void conditionalIndex(long index) {
+            readIndex(
+                    ReadIndexReply.newBuilder()
+                            .setConfirmed(true)
+                            .setIndex(index)
+                            .setConditional(true));
         }
 
         public void notLeader() {

@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.lattice.proto.peer.Announcement;
 import io.lattice.proto.peer.Committed;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
@@ -22,12 +23,14 @@ import io.lattice.proto.peer.LoadReply;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeReply;
+import io.lattice.proto.peer.ReadIndexReply;
+import io.lattice.proto.peer.ReadIndexRequest;
 import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
+import io.lattice.proto.peer.TermReply;
 import java.io.ByteArrayInputStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /// Any bytes as a request of another node: they are malformed, which ends the call, or get one reply at most.
@@ -72,16 +75,19 @@ class PeerFuzzTest {
         }
 
         @Override
-        public long term(String raftId) {
-            return raftId.length();
+        public TermReply term(String raftId) {
+            return TermReply.newBuilder().setTerm(raftId.length()).build();
         }
+
+        @Override
+        public void announced(Announcement told) {}
 
         @Override
         public void committed(Committed told) {}
 
         @Override
-        public void readIndex(Consumer<OptionalLong> callback) {
-            callback.accept(OptionalLong.of(1));
+        public void readIndex(ReadIndexRequest request, Consumer<ReadIndexReply> callback) {
+            callback.accept(ReadIndexReply.newBuilder().setConfirmed(true).setIndex(1).build());
         }
 
         @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.raft.TermHistory;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -46,7 +47,7 @@ class SerializedAppendsTest {
     private final List<Long> begun = new CopyOnWriteArrayList<>();
     private final List<CompletableFuture<AppendEntriesReplyProto>> answers =
             new CopyOnWriteArrayList<>();
-    private final List<RaftGroupId> stored = new CopyOnWriteArrayList<>();
+    private final List<LogPosition> stored = new CopyOnWriteArrayList<>();
     private volatile boolean refusing;
     private volatile boolean installing;
     private volatile boolean following = true;
@@ -63,7 +64,7 @@ class SerializedAppendsTest {
                     _ -> installing,
                     (_, response) -> response,
                     Duration.ofMinutes(1),
-                    stored::add,
+                    (_, acknowledged) -> stored.add(acknowledged),
                     _ -> {},
                     _ -> {},
                     new DivergenceCheck(
@@ -191,6 +192,7 @@ class SerializedAppendsTest {
         answer(0);
         promptly().until(() -> answers.size() == 2);
         assertThat(overlapping).isNotDone();
+        assertThat(stored).isEmpty();
 
         answers.get(1)
                 .complete(
@@ -203,6 +205,12 @@ class SerializedAppendsTest {
         assertThat(reply.getResult()).isEqualTo(following);
         assertThat(reply.getIsHearbeat()).isFalse();
         assertThat(reply.getMatchIndex()).isEqualTo(following == AppendResult.SUCCESS ? 1 : 0);
+        assertThat(stored)
+                .as("what an announcement may commit")
+                .isEqualTo(
+                        following == AppendResult.SUCCESS
+                                ? List.of(new LogPosition(5, 1))
+                                : List.of());
     }
 
     @Test
@@ -270,7 +278,7 @@ class SerializedAppendsTest {
 
         answer(0);
 
-        assertThat(stored).containsExactly(group);
+        assertThat(stored).containsExactly(new LogPosition(5, 0));
     }
 
     @Test

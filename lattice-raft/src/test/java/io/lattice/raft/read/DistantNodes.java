@@ -2,15 +2,16 @@ package io.lattice.raft.read;
 
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.ReadIndexReply;
 import io.lattice.proto.peer.TermReply;
 import io.lattice.raft.peer.PeerSender;
+import io.lattice.raft.write.Distances;
 import io.lattice.raft.write.LeadershipView;
 import io.lattice.raft.write.Pauses;
 import io.lattice.raft.write.Voters;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -96,6 +97,7 @@ final class DistantNodes implements Pauses {
 
     private void tick() {
         for (Node node : nodes) {
+            node.distances.refresh();
             node.readIndex.tick(nanos());
             node.applied.expire(nanos());
         }
@@ -121,8 +123,10 @@ final class DistantNodes implements Pauses {
     final class Node implements LeadershipView, PeerSender {
         private final String id;
         private final ApplyWait applied = new ApplyWait();
+        private final Distances distances =
+                new Distances(this, _ -> TimeUnit.MILLISECONDS.toNanos(2 * distanceMs));
         private final ReadIndex readIndex =
-                new ReadIndex(this, this, applied, DistantNodes.this, Assertions::fail);
+                new ReadIndex(this, this, distances, applied, DistantNodes.this, Assertions::fail);
         private long knownTerm;
         private String knownLeader = "";
         private long index;
@@ -170,15 +174,10 @@ final class DistantNodes implements Pauses {
                     var reply = TermReply.newBuilder().setTerm(asked.knownTerm);
                     answer(PeerReply.newBuilder().setTerm(reply), callback);
                 } else {
-                    asked.readIndex.confirmLeadership(
+                    asked.readIndex.respond(
+                            request.getReadIndex(),
                             nanos() + PATIENCE_NANOS,
-                            confirmed -> {
-                                var reply =
-                                        ReadIndexReply.newBuilder()
-                                                .setConfirmed(confirmed.isPresent())
-                                                .setIndex(confirmed.orElse(0));
-                                answer(PeerReply.newBuilder().setReadIndex(reply), callback);
-                            });
+                            reply -> answer(PeerReply.newBuilder().setReadIndex(reply), callback));
                 }
             });
         }
@@ -210,6 +209,16 @@ final class DistantNodes implements Pauses {
         @Override
         public long committedIndex() {
             return index;
+        }
+
+        @Override
+        public boolean mayConfirm() {
+            return true;
+        }
+
+        @Override
+        public Map<String, Long> announced(long ofTerm) {
+            return Map.of();
         }
 
         @Override

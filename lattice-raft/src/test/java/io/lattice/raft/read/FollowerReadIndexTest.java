@@ -64,7 +64,7 @@ class FollowerReadIndexTest extends ReadIndexFixture {
     @Test
     void aFollowerAsksTheLeaderAndWaitsUntilItHasAppliedThatMuch() {
         ApplyWait behind = new ApplyWait();
-        ReadIndex follower = new ReadIndex(standing, peers, behind, time, events::add);
+        ReadIndex follower = new ReadIndex(standing, peers, distances, behind, time, events::add);
         standing.follows("n2", 5);
         follower.await(Long.MAX_VALUE / 2, () -> events.add("a"), failure -> events.add("failed"));
 

@@ -1,10 +1,13 @@
 package io.lattice.raft.read;
 
 import io.lattice.raft.peer.FakePeers;
+import io.lattice.raft.write.Distances;
 import io.lattice.raft.write.FakeLeadershipView;
 import io.lattice.raft.write.FrozenTime;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -17,7 +20,10 @@ abstract class ReadIndexFixture {
     final ApplyWait applyWait = new ApplyWait();
     final FrozenTime time = new FrozenTime();
     final List<String> events = new ArrayList<>();
-    final ReadIndex readIndex = new ReadIndex(standing, peers, applyWait, time, events::add);
+    final Map<String, Long> roundTrips = new HashMap<>();
+    final Distances distances = new Distances(standing, peer -> roundTrips.getOrDefault(peer, 0L));
+    final ReadIndex readIndex =
+            new ReadIndex(standing, peers, distances, applyWait, time, events::add);
 
     @BeforeEach
     void everythingIsApplied() {

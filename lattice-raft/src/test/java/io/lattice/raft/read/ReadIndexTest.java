@@ -275,7 +275,7 @@ class ReadIndexTest extends ReadIndexFixture {
     void aReadWaitsUntilWhatWasCommittedWhenItsRoundBeganIsApplied() {
         ApplyWait behind = new ApplyWait();
         behind.advance(9);
-        ReadIndex slow = new ReadIndex(standing, peers, behind, time, events::add);
+        ReadIndex slow = new ReadIndex(standing, peers, distances, behind, time, events::add);
         slow.await(Long.MAX_VALUE / 2, () -> events.add("a"), failure -> events.add("failed"));
         standing.commits(12);
 
@@ -289,7 +289,7 @@ class ReadIndexTest extends ReadIndexFixture {
     @Test
     void aReadThatIsNotAppliedInTimeFails() {
         ApplyWait behind = new ApplyWait();
-        ReadIndex slow = new ReadIndex(standing, peers, behind, time, events::add);
+        ReadIndex slow = new ReadIndex(standing, peers, distances, behind, time, events::add);
         long deadline = time.nanos() + SECOND;
         slow.await(deadline, () -> events.add("a"), failure -> events.add("a " + failure));
         peers.of("n2").term(5);

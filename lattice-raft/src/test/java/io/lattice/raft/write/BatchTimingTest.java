@@ -70,6 +70,21 @@ class BatchTimingTest {
     }
 
     @Test
+    void travellingIsNeitherLoadNorDelay() {
+        long travel = TimeUnit.MILLISECONDS.toNanos(30);
+        timing.measureDistanceBy(() -> travel);
+        timing.entryEnded(now - travel - travel / 10, now);
+
+        timing.began(1, 5 * BatchTiming.BUSY_COMMANDS);
+        assertThat(timing.entrySpacing(Overlap.BATCHES_MAX, travel)).isZero();
+        assertThat(timing.proposalSpacing(travel)).isZero();
+        assertThat(timing.proposalSpacing(3 * travel)).isPositive();
+
+        timing.began(1, 20 * BatchTiming.BUSY_COMMANDS);
+        assertThat(timing.entrySpacing(1, 0)).isPositive();
+    }
+
+    @Test
     void whatWasRefusedIsNotSentAgainAtOnce() {
         timing.retryLater(now);
 

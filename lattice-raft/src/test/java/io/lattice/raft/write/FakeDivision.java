@@ -27,6 +27,11 @@ final class FakeDivision implements LocalDivision {
     }
 
     @Override
+    public void announced(LogPosition stored) {
+        throw new AssertionError("the proposer gets no announcements");
+    }
+
+    @Override
     public void committed(LogPosition position) {
         learned.add(position);
     }

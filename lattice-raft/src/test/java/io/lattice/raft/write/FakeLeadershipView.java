@@ -1,6 +1,7 @@
 package io.lattice.raft.write;
 
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// A place in a group that the test decides: n1, at first the leader of n1, n2, n3 in term 5 with 10 entries committed.
@@ -13,6 +14,28 @@ public final class FakeLeadershipView implements LeadershipView {
     private volatile long committed = 10;
     private volatile Voters voters = new Voters(List.of(SELF, "n2", "n3"), List.of());
     private volatile Runnable afterRole = () -> {};
+
+    private volatile Map<String, Long> announced = Map.of();
+    private volatile boolean emptied;
+
+    public void announces(Map<String, Long> indexes) {
+        announced = indexes;
+    }
+
+    /// Makes this a node that may have forgotten a term.
+    public void forgets() {
+        emptied = true;
+    }
+
+    @Override
+    public boolean mayConfirm() {
+        return !emptied;
+    }
+
+    @Override
+    public Map<String, Long> announced(long ofTerm) {
+        return announced;
+    }
 
     void leads(long newTerm) {
         term = newTerm;

@@ -18,7 +18,7 @@ final class FakeNotifier implements CommitNotifier {
     }
 
     @Override
-    public void announce(LogPosition committed) {
+    public void tellAll(LogPosition committed) {
         announced.add(committed);
     }
 }

@@ -19,15 +19,15 @@ class OverlapTest {
     void aBusyLeadersEntriesForNearFollowersNeverOverlapHoweverSlowTheyAre() {
         end(1_000, 50 * MS);
 
-        assertThat(overlap.entrySpacing(MS / 5)).isEqualTo(Overlap.NEVER);
+        assertThat(overlap.spacing(MS / 5)).isEqualTo(Overlap.NEVER);
     }
 
     @Test
     void entriesForFarFollowersAreSpacedByTheirTimeWithoutTheRoundTrip() {
         end(1_000, 16 * MS);
 
-        assertThat(overlap.entrySpacing(10 * MS)).isEqualTo(6 * MS);
-        assertThat(overlap.entrySpacing(16 * MS)).isEqualTo(16 * MS / Overlap.BATCHES_MAX);
+        assertThat(overlap.spacing(10 * MS)).isEqualTo(6 * MS);
+        assertThat(overlap.spacing(16 * MS)).isEqualTo(16 * MS / Overlap.BATCHES_MAX);
     }
 
     @Test
@@ -45,7 +45,7 @@ class OverlapTest {
 
     @Test
     void aLargeBatchIsInFlightAlone() {
-        assertThat(Overlap.hasRoom(1, Overlap.BYTES_MAX - 1)).isTrue();
-        assertThat(Overlap.hasRoom(1, Overlap.BYTES_MAX)).isFalse();
+        assertThat(Overlap.hasRoom(0, 1, Overlap.BYTES_MAX - 1)).isTrue();
+        assertThat(Overlap.hasRoom(0, 1, Overlap.BYTES_MAX)).isFalse();
     }
 }

@@ -55,7 +55,7 @@ class ProposerOverlapTest extends ProposerFixture {
     @Test
     void onlySoManyEntriesAreInFlight() {
         List<Submitted> entries = new ArrayList<>();
-        for (int i = 0; i < Overlap.BATCHES_MAX; i++) {
+        for (int i = 0; i < Overlap.PROMPT_BATCHES_MAX; i++) {
             entries.add(append("k" + i));
         }
         propose("a");

@@ -53,6 +53,9 @@ public final class FeatureLevel {
     /// The level from which the access document may limit and block clients.
     public static final int RESTRICTED_CLIENTS = 10;
 
+    /// The level from which the leader announces its fsyncs, so that followers commit by themselves.
+    public static final int ANNOUNCEMENTS = 10;
+
     private FeatureLevel() {}
 
     /// Returns the feature level of this version. This is a method because tests replace this

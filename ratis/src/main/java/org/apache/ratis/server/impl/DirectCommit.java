@@ -5,12 +5,14 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogEntryHeader;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.server.raftlog.segmented.LogReader;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,11 +30,21 @@ import org.slf4j.LoggerFactory;
 /// - The leader may append a configuration meanwhile. A later leader that has this configuration
 ///   also has the earlier entry. A later leader that lacks it was elected by the earlier voters.
 ///
+/// For the same reasons, a follower may commit an ordinary entry once it knows that the entry has a majority. The leader
+/// therefore announces its own fsync to each voter with which it forms one.
+///
 /// Thread-safe.
 @NullMarked
 public final class DirectCommit {
     private static final Logger LOG = LoggerFactory.getLogger(DirectCommit.class);
     private static final TimeDuration LOCK_TIMEOUT = TimeDuration.ONE_MILLISECOND;
+
+    /// A log appender that can pass the leader's fsync on to its follower.
+    public interface Announcer {
+        /// Reports that the ready leader has stored an ordinary entry, and that this follower would complete the majority of
+        /// that entry and of all earlier ones. Must not block.
+        void announce(TermIndex stored);
+    }
 
     private DirectCommit() {}
 
@@ -53,9 +65,49 @@ public final class DirectCommit {
     /// Ratis calls this hook (`patches.txt`).
     static void afterFlush(RaftServerImpl member) {
         LeaderStateImpl leader = member.getRole().getLeaderState().orElse(null);
-        if (leader != null && !advance(member, leader)) {
+        if (leader == null) {
+            return;
+        }
+        announce(member, leader);
+        if (!advance(member, leader)) {
             leader.submitUpdateCommitEvent();
         }
+    }
+
+    private static void announce(RaftServerImpl member, LeaderStateImpl leader) {
+        RaftLogBase log = (RaftLogBase) member.getRaftLog();
+        try {
+            LogEntryHeader entry = leader.isReady() ? ordinary(log, log.getFlushIndex(), leader) : null;
+            // Read after the entry, so that no configuration before the entry is missed.
+            RaftConfigurationImpl voters = member.getRaftConf();
+            if (entry == null
+                    || !voters.isStable()
+                    || voters.getLogEntryIndex() > log.getLastCommittedIndex()) {
+                return;
+            }
+            leader.getLogAppenders()
+                    .forEach(appender -> {
+                        RaftPeerId follower = appender.getFollowerId();
+                        if (appender instanceof Announcer announcer
+                                && voters.containsInConf(follower)
+                                && voters.hasMajority(follower::equals, member.getId())) {
+                            announcer.announce(entry.getTermIndex());
+                        }
+                    });
+        } catch (IllegalStateException e) {
+            LOG.debug("{}: the leadership has ended, or the log is closed", leader, e);
+        }
+    }
+
+    /// Returns the entry at an index if it is of the leader's term and holds commands.
+    private static @Nullable LogEntryHeader ordinary(
+            RaftLogBase log, long index, LeaderStateImpl leader) {
+        LogEntryHeader entry = LogReader.header(log, index);
+        return entry != null
+                        && entry.getTerm() == leader.getCurrentTerm()
+                        && entry.getLogEntryBodyCase() == LogEntryBodyCase.STATEMACHINELOGENTRY
+                ? entry
+                : null;
     }
 
     /// Commits the entries that have a majority. Returns false if the event thread has to take
@@ -64,12 +116,9 @@ public final class DirectCommit {
         RaftLogBase log = (RaftLogBase) member.getRaftLog();
         try {
             for (long next = log.getLastCommittedIndex() + 1; next <= log.getFlushIndex(); next++) {
-                LogEntryHeader entry = LogReader.header(log, next);
+                LogEntryHeader entry = ordinary(log, next, leader);
                 RaftConfigurationImpl voters = member.getRaftConf();
-                if (entry == null
-                        || entry.getTerm() != leader.getCurrentTerm()
-                        || entry.getLogEntryBodyCase() != LogEntryBodyCase.STATEMACHINELOGENTRY
-                        || voters.getLogEntryIndex() >= next) {
+                if (entry == null || voters.getLogEntryIndex() >= next) {
                     return false;
                 }
                 if (!voters.hasMajority(

@@ -1,4 +1,4 @@
-package io.lattice.raft.write;
+package io.lattice.raft.peer;
 
 /// The least of the recent measurements of a duration. Delays only add to a measurement, so the
 /// least one shows what the network and the disks need.
