@@ -11,6 +11,7 @@ import (
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/fault"
 	"io.lattice/tools/robustness/rogue"
+	"io.lattice/tools/robustness/wire"
 	"io.lattice/tools/robustness/workload"
 )
 
@@ -33,6 +34,7 @@ const (
 	dialFaults     = "dial-faults"
 	agedLogs       = "aged-logs"
 	manyProcessors = "many-processors"
+	delayedLinks   = "delayed-links"
 	// withFlood is not drawn: every cluster with a workload has it, unless the options leave it out.
 	withFlood = "flood"
 	// withOperator replaces the workload and the faults, so it excludes all other conditions.
@@ -68,6 +70,7 @@ var furtherKinds = []conditionKind{
 	{dialFaults, 30, true},
 	{agedLogs, 100, false},
 	{manyProcessors, 25, false},
+	{delayedLinks, 30, true},
 }
 
 // prerequisites has the conditions that another one needs.
@@ -82,6 +85,9 @@ const (
 	smallBallastBytes = 24 * megabyte
 	// transfersMax is how often the ballast may have to cross a slow link before all nodes serve.
 	transfersMax = 4
+	// A delayed link takes from linkDelayMin to 32 times as long in each direction.
+	linkDelayMin       = 500 * time.Microsecond
+	linkDelayDoublings = 5
 	// drawsMax is far more than it takes to meet options that can be met.
 	drawsMax = 1000
 	// operatorPercent of the clusters get an operator, unless an option asks for something else.
@@ -97,6 +103,8 @@ type conditions struct {
 	ballastBytes int64
 	// linkRate is in bytes per second; 0 is no limit.
 	linkRate int
+	// delaySeed chooses the delays of the links, if they have any.
+	delaySeed uint64
 	// faults and abuses are the kinds that the rounds choose from.
 	faults, abuses []string
 }
@@ -189,6 +197,9 @@ func newConditions(s settings, random, further *rand.Rand) conditions {
 	if c.has(slowLinks) {
 		c.linkRate = (3 + random.IntN(6)) * megabyte
 	}
+	if c.has(delayedLinks) {
+		c.delaySeed = further.Uint64()
+	}
 	if c.has(groups) {
 		c.setup.ControlPlane = s.controlPlane
 	}
@@ -250,6 +261,19 @@ func (c conditions) meet(s settings) bool {
 }
 
 func (c conditions) has(name string) bool { return slices.Contains(c.names, name) }
+
+// shape gives the links between the nodes their rate and their delay. Each link has a delay of its own, so that one
+// follower may know what another one does not.
+func (c conditions) shape(network *wire.Wire) {
+	random := rand.New(rand.NewPCG(c.delaySeed, 0))
+	for _, link := range network.BetweenNodes() {
+		condition := wire.Condition{BytesPerSecond: c.linkRate}
+		if c.has(delayedLinks) {
+			condition.Delay = linkDelayMin << random.IntN(linkDelayDoublings+1)
+		}
+		network.Begin(condition, link)
+	}
+}
 
 // transferTime is the time that a slow link adds to a recovery.
 func (c conditions) transferTime() time.Duration {

@@ -11,7 +11,6 @@ import (
 
 	"io.lattice/tools/robustness/cluster"
 	"io.lattice/tools/robustness/rogue"
-	"io.lattice/tools/robustness/wire"
 	"io.lattice/tools/robustness/workload"
 )
 
@@ -155,7 +154,7 @@ func (l *life) start(ctx context.Context) error {
 	if err == nil && l.conditions.ballastBytes > 0 {
 		l.ballast, err = c.LoadBallast(ctx, l.conditions.ballastBytes)
 	}
-	c.Wire.Begin(wire.Condition{BytesPerSecond: l.conditions.linkRate}, c.Wire.BetweenNodes()...)
+	l.conditions.shape(c.Wire)
 	return err
 }
 

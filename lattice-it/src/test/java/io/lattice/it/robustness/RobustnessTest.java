@@ -43,7 +43,7 @@ class RobustnessTest {
 
     @Test
     void clientsSeeEveryPromiseKeptWhateverBefallsTheCluster() throws IOException {
-        play(2, "--without=" + HEAVY + ",backup,moves,operator");
+        play(2, "--with=delayed-links", "--without=" + HEAVY + ",backup,moves,operator");
     }
 
     @ParameterizedTest
