@@ -36,6 +36,14 @@ final class Backlogs {
 
     private static final int ALONE_SHARES = 2;
 
+    /// A short entry should take no longer than this, or than [#CALM_BATCHES] batches without a backlog.
+    private static final long SHORT_ENTRY_NANOS = TimeUnit.MILLISECONDS.toNanos(14);
+
+    private static final int CALM_BATCHES = 4;
+
+    /// Slow processors get down to this part of a share into a batch, in steps of one percent for each entry.
+    private static final int PERCENT_MIN = 25;
+
     /// Further clients count as light, and are not remembered.
     private static final int CLIENTS_MAX = 4_096;
 
@@ -50,6 +58,9 @@ final class Backlogs {
     /// The process whose proposal has named a heavy client most recently.
     private long heavyOrigin;
 
+    /// The part of its share that a client may add to a short batch.
+    private int percent = 100;
+
     // These are System.nanoTime values.
     private final long createdNanos;
     private volatile long heavyUntil;
@@ -57,6 +68,7 @@ final class Backlogs {
     private long severalNodesUntil;
     private long hintDue;
     private long sweepDue;
+    private long appliedNanos;
 
     private static final class Client {
         private long heavyUntil;
@@ -75,6 +87,7 @@ final class Backlogs {
         severalNodesUntil = nowNanos;
         hintDue = nowNanos;
         sweepDue = nowNanos;
+        appliedNanos = nowNanos;
     }
 
     /// Sets the test of whether the log may hold hints.
@@ -91,7 +104,8 @@ final class Backlogs {
     /// Returns the work that one client may add to a short batch. The shares of several nodes meet in one
     /// entry, so the only node with a backlog may add more.
     long batchShare(long nowNanos) {
-        return severalNodesUntil - nowNanos > 0 ? share() : ALONE_SHARES * share();
+        int shares = severalNodesUntil - nowNanos > 0 ? 1 : ALONE_SHARES;
+        return shares * share() * percent / 100;
     }
 
     /// Records how long one of this node's batches took until it was applied.
@@ -147,9 +161,11 @@ final class Backlogs {
         }
     }
 
-    /// Reads the hints in an entry that was applied.
+    /// Reads the hints in an entry that was applied, and adjusts the size of short batches to the time that it took.
     void applied(CommandBatch batch, long nowNanos) {
+        boolean heavy = false;
         for (Proposal proposal : batch.getProposalsList()) {
+            heavy |= proposal.getHeavyClientsCount() > 0;
             if (proposal.getHeavyClientsCount() > 0 && proposal.getOrigin() != heavyOrigin) {
                 heavyOrigin = proposal.getOrigin();
                 severalNodesUntil = nowNanos + HEAVY_NANOS;
@@ -161,6 +177,12 @@ final class Backlogs {
                 shortUntil = nowNanos + HINT_NANOS;
             }
         }
+        if (heavy && keepsEntriesShort(nowNanos)) {
+            long nanosMax = Math.max(SHORT_ENTRY_NANOS, CALM_BATCHES * calmBatch.get());
+            int step = nowNanos - appliedNanos > nanosMax ? -1 : 1;
+            percent = Math.clamp(percent + step, PERCENT_MIN, 100);
+        }
+        appliedNanos = nowNanos;
     }
 
     /// Returns whether any node of the group has a heavy client. Thread-safe.

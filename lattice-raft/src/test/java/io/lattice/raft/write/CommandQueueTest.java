@@ -121,6 +121,24 @@ class CommandQueueTest {
     }
 
     @Test
+    void shortBatchesShrinkWhileTheyAreSlowAndGrowAgain() {
+        int quick = sizeAfterEntriesOf(Duration.ofMillis(5));
+
+        assertThat(sizeAfterEntriesOf(Duration.ofMillis(50))).isBetween(quick / 5, quick / 3);
+        assertThat(sizeAfterEntriesOf(Duration.ofMillis(5))).isEqualTo(quick);
+    }
+
+    private int sizeAfterEntriesOf(Duration each) {
+        for (int i = 0; i < 300; i++) {
+            now += each.toNanos();
+            queue.backlogs().noteRequest(POLITE, now);
+            send(client(RUNAWAY), 1_000 - queue.size(), 100);
+            tell(queue, queue);
+        }
+        return take().size();
+    }
+
+    @Test
     void aClientIsNotProtectedFromItself() {
         CommandQueue other = newQueue();
         other.backlogs().noteRequest(RUNAWAY, now);
