@@ -15,6 +15,14 @@ def installed(root: pathlib.Path, what: str) -> pathlib.Path:
     return pathlib.Path(subprocess.check_output([root / "scripts" / "kubernetes" / "install", what], text=True).strip())
 
 
+def slow_fsync(folder: pathlib.Path) -> pathlib.Path:
+    """Compiles slow_fsync.c into a folder, and returns the program."""
+    program = folder.resolve() / "slow_fsync"
+    subprocess.run(["gcc", "-O2", "-Wall", "-Werror", "-pthread", "-o", program,
+                    pathlib.Path(__file__).with_name("slow_fsync.c")], check=True)
+    return program
+
+
 def build(root, *tools: str) -> None:
     """The tools, and a release of Lattice unless dist/lattice is one: a quick build lacks the class cache, and would be slower."""
     build_tools(root, *tools)
