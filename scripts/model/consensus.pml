@@ -6,7 +6,8 @@
  *
  *   DISK     Votes and the leader's fsyncs take time, and one leader may crash before an fsync.
  *   READ     One linearizable read.
- *   MEMBERS  One change of the voters, from {0, 1, 2} to {0, 2, 3}.
+ *   MEMBERS  One change of the voters, from {0, 1, 2} to {0, 2, 3} through a joint configuration.
+ *            With PROMOTION or DEMOTION as well, node 3 gets or loses its vote in a single step instead.
  *
  * There are no queues. Whatever the leader of a term has sent stays available, so any message may be late, lost, repeated or
  * overtaken. Each term has one candidate. Snapshots and the durability modes other than quorum are left out.
@@ -31,11 +32,22 @@
 
 /* A set of nodes is a bit mask. A configuration is START, JOINT or FINAL. */
 #define BIT(n) (1 << (n))
+#if defined(PROMOTION)
+#define OLD_VOTERS 7
+#define NEW_VOTERS 15
+#define FIRST_STEP FINAL
+#elif defined(DEMOTION)
+#define OLD_VOTERS 15
+#define NEW_VOTERS 7
+#define FIRST_STEP FINAL
+#else
 #define OLD_VOTERS 7
 #define NEW_VOTERS 13
-#define SEVERAL(set) (((set) & ((set) - 1)) != 0)
-#define MAJORITY(config, set) \
-    (((config) == FINAL || SEVERAL((set) & OLD_VOTERS)) && ((config) == START || SEVERAL((set) & NEW_VOTERS)))
+#define FIRST_STEP JOINT
+#endif
+#define COUNT(set) (((set) & 1) + ((set) >> 1 & 1) + ((set) >> 2 & 1) + ((set) >> 3))
+#define MOST(set, all) (2 * COUNT((set) & (all)) > COUNT(all))
+#define MAJORITY(config, set) (((config) == FINAL || MOST(set, OLD_VOTERS)) && ((config) == START || MOST(set, NEW_VOTERS)))
 
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
@@ -204,6 +216,7 @@ inline announce(n) {
     t = config;
     configuration(n, node[n].log.last);
 #ifdef WITHOUT_SETTLED_CONFIGURATION
+    /* The leader also counts only its newest voters. Counting both sets, as the code does, is a second safeguard. */
     config = (config == JOINT -> FINAL : config);
 #else
     set = set && config == t && config != JOINT;
@@ -311,7 +324,7 @@ end:
 #endif
     :: atomic { RAISE(t, lastTerm); d_step { commitAsFollower(n); t = 0 } }
 #ifdef MEMBERS
-    :: d_step { MAY_APPEND(n) -> configuration(n, LENGTH); if :: config == START -> append(n, JOINT) :: else fi }
+    :: d_step { MAY_APPEND(n) -> configuration(n, LENGTH); if :: config == START -> append(n, FIRST_STEP) :: else fi }
     :: d_step {
         MAY_APPEND(n) && n != 1 ->
         configuration(n, node[n].committed); position = config; configuration(n, LENGTH);

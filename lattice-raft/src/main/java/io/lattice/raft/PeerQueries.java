@@ -111,11 +111,10 @@ public final class PeerQueries {
             }
             CompletableFuture<Void> one = new CompletableFuture<>();
             all.add(one);
-            peers.send(
+            peers.askWhetherRunning(
                     raftId,
-                    PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(raftId)),
-                    reply -> {
-                        if (reply != null && reply.getTerm().getTerm() > 0) {
+                    runs -> {
+                        if (runs) {
                             answered.add(raftId);
                         }
                         one.complete(null);

@@ -79,8 +79,11 @@ final class PeerRequestHandler implements PeerServer.Handler {
     @Override
     public TermReply term(String raftId) {
         RaftView view = handle.view();
-        if (!raftId.equals(view.raftId()) || !view.mayConfirm()) {
+        if (!raftId.equals(view.raftId())) {
             return TermReply.getDefaultInstance();
+        }
+        if (!view.mayConfirm()) {
+            return TermReply.newBuilder().setWithheld(true).build();
         }
         return TermReply.newBuilder()
                 .setStored(Math.max(0, view.flushedIndex()))

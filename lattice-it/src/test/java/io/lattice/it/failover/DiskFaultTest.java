@@ -192,6 +192,29 @@ class DiskFaultTest {
         assertEndedForItsDisk(cluster, victim, LIMIT);
     }
 
+    /// The leader has announced the last put, and no follower can store it.
+    @Test
+    void readsGoOnWhileTheDisksOfBothFollowersHang() {
+        TestCluster cluster = start("followers-hang", 3, "");
+        int leader = cluster.awaitLeader();
+        Await.until(
+                "the leader may announce entries",
+                LIMIT,
+                () -> cluster.process(leader).logText().contains("all members have feature level"),
+                cluster::logTails);
+        put(cluster, leader, 0);
+        List<Integer> followers = List.of((leader + 1) % 3, (leader + 2) % 3);
+        followers.forEach(follower -> assertHas(cluster, follower, 0));
+
+        followers.forEach(follower -> cluster.breakLogDisk(follower, DiskFaults.Mode.HANG));
+        PutRequest last = PutRequest.newBuilder().setKey(key(1)).build();
+        assertThatThrownBy(() -> cluster.client(leader).kv(1).put(last))
+                .isInstanceOf(StatusRuntimeException.class);
+
+        assertHas(cluster, leader, 0);
+        followers.forEach(follower -> assertHas(cluster, follower, 0));
+    }
+
     @Test
     void aLeaderWhoseDiskStaysHungHandsOverAndThenEnds() {
         TestCluster cluster = start("stays-hung", 3, "");

@@ -1,7 +1,5 @@
 package io.lattice.raft.leader;
 
-import io.lattice.proto.peer.PeerRequest;
-import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.log.TermFile;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.ratis.LogAppenders;
@@ -12,7 +10,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -86,10 +84,7 @@ public record LocalNode(
     }
 
     @Override
-    public void askTerm(String raftId, LongConsumer answer) {
-        peers.send(
-                raftId,
-                PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(raftId)),
-                reply -> answer.accept(reply == null ? 0 : reply.getTerm().getTerm()));
+    public void askWhetherRunning(String raftId, Consumer<Boolean> answer) {
+        peers.askWhetherRunning(raftId, answer);
     }
 }

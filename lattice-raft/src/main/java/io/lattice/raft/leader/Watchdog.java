@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Monitors this node's member of one Raft group, and makes a leader that cannot do its work give
@@ -83,10 +83,10 @@ public final class Watchdog {
         /// Ends the process.
         void fatal(String what, Throwable cause);
 
-        /// Asks another node for its term, over Lattice's own peer channel.
+        /// Asks whether a member runs.
         ///
-        /// @param answer runs on any thread; if there is no response, it runs with 0 or not at all
-        void askTerm(String raftId, LongConsumer answer);
+        /// @param answer runs on any thread; if there is no response, it runs with false or not at all
+        void askWhetherRunning(String raftId, Consumer<Boolean> answer);
     }
 
     private final Node node;
@@ -259,10 +259,10 @@ public final class Watchdog {
                     && TimeUnit.NANOSECONDS.toMillis(seen.reachableNanos) >= cutOffMs) {
                 found = id;
             }
-            node.askTerm(
+            node.askWhetherRunning(
                     id,
-                    term -> {
-                        if (term > 0) {
+                    runs -> {
+                        if (runs) {
                             seen.answered.set(true);
                         }
                     });

@@ -3,6 +3,7 @@ package io.lattice.raft.peer;
 import io.lattice.proto.peer.PeerReply;
 import io.lattice.proto.peer.PeerRequest;
 import io.lattice.proto.peer.ProbeRequest;
+import io.lattice.proto.peer.TermRequest;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,18 @@ public interface PeerSender {
     ///     connection broke, in which case the request may still have reached the peer. A proposal
     ///     that has certainly not left this node may get `NOT_APPENDED` instead.
     void send(String nodeId, PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback);
+
+    /// Asks whether a member runs. The callback runs once, on any thread.
+    default void askWhetherRunning(String raftId, Consumer<Boolean> callback) {
+        send(
+                raftId,
+                PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(raftId)),
+                reply ->
+                        callback.accept(
+                                reply != null
+                                        && (reply.getTerm().getTerm() > 0
+                                                || reply.getTerm().getWithheld())));
+    }
 
     /// Asks a node for its identity and the end of its log. The callback behaves as in [#send].
     default void probe(String nodeId, Consumer<@Nullable PeerReply> callback) {

@@ -19,14 +19,16 @@ final class ApplyStall {
     private final Consumer<WaitingRead> rounds;
     private volatile long stalledAt = Long.MIN_VALUE;
     private volatile boolean asking;
+
+    // What the last tick saw.
+    private boolean waiting;
     private long seenApplied;
     private long sinceNanos;
 
     /// @param rounds finds a read index
-    ApplyStall(ApplyWait applyWait, Consumer<WaitingRead> rounds, long nowNanos) {
+    ApplyStall(ApplyWait applyWait, Consumer<WaitingRead> rounds) {
         this.applyWait = applyWait;
         this.rounds = rounds;
-        this.sinceNanos = nowNanos;
     }
 
     boolean isStalled() {
@@ -35,7 +37,9 @@ final class ApplyStall {
 
     void tick(long nowNanos) {
         long applied = applyWait.applied();
-        if (asking || applied != seenApplied || !applyWait.hasReads()) {
+        boolean waited = waiting;
+        waiting = applyWait.hasReads();
+        if (asking || applied != seenApplied || !waited || !waiting) {
             seenApplied = applied;
             sinceNanos = nowNanos;
         } else if (nowNanos - sinceNanos >= PATIENCE_NANOS) {

@@ -28,7 +28,10 @@ final class FollowerInquiry implements Inquiry {
     // Guarded by this.
     private final Set<String> awaited = new HashSet<>();
     private long conditionalIndex = NONE;
-    private long conditionalNanos;
+
+    /// The witnesses are late once their own round trip and the leader's response are well past.
+    private long dueNanos;
+
     private boolean askedForRound;
 
     /// Creates the inquiry, after the round's reads have arrived.
@@ -53,6 +56,7 @@ final class FollowerInquiry implements Inquiry {
                         raft.voters(), confirms ? Set.of(leader, raft.raftId()) : Set.of(leader));
         synchronized (this) {
             awaited.addAll(witnesses);
+            dueNanos = round.beganNanos + members.patienceNanos(witnesses);
         }
         askLeader(witnesses);
         for (String witness : witnesses) {
@@ -79,7 +83,7 @@ final class FollowerInquiry implements Inquiry {
         synchronized (this) {
             if (reply.getReadIndex().getConditional() && !awaited.isEmpty()) {
                 conditionalIndex = index;
-                conditionalNanos = members.nanos();
+                dueNanos += Math.max(0, members.nanos() + ReadIndex.HEDGE_NANOS - dueNanos);
                 return;
             }
         }
@@ -115,10 +119,7 @@ final class FollowerInquiry implements Inquiry {
     public void tick(long nowNanos) {
         List<String> late;
         synchronized (this) {
-            boolean due =
-                    conditionalIndex != NONE
-                            && !askedForRound
-                            && nowNanos - conditionalNanos >= ReadIndex.HEDGE_NANOS;
+            boolean due = conditionalIndex != NONE && !askedForRound && nowNanos - dueNanos >= 0;
             late = due ? List.copyOf(awaited) : List.of();
         }
         if (!late.isEmpty()) {

@@ -22,6 +22,7 @@ final class LeaderInquiry implements Inquiry {
     private final long term;
     private final CoveringIndex covering;
     private final Voters voters;
+    private final List<String> first;
 
     // Guarded by this.
     private final Set<String> confirmed = new HashSet<>();
@@ -37,19 +38,16 @@ final class LeaderInquiry implements Inquiry {
         this.term = term;
         this.covering = CoveringIndex.of(members.raft(), term);
         this.voters = members.raft().voters();
-        this.dueNanos = round.beganNanos + ReadIndex.HEDGE_NANOS;
         confirmed.add(members.raft().raftId());
+        this.first = round.exact ? members.others(voters) : members.completing(voters, confirmed);
+        this.dueNanos = round.beganNanos + members.patienceNanos(first);
+        unasked.addAll(voters.all());
+        unasked.removeAll(confirmed);
+        unasked.removeAll(first);
     }
 
     @Override
     public void begin() {
-        List<String> first;
-        synchronized (this) {
-            first = round.exact ? members.others(voters) : members.completing(voters, confirmed);
-            unasked.addAll(voters.all());
-            unasked.removeAll(confirmed);
-            unasked.removeAll(first);
-        }
         ask(first);
         finishIfProven();
     }
@@ -75,9 +73,6 @@ final class LeaderInquiry implements Inquiry {
             return;
         }
         synchronized (this) {
-            if (!voters.isMajority(confirmed)) {
-                members.prefer(voter);
-            }
             confirmed.add(voter);
             stored.put(voter, reply.getTerm().getStored());
         }
@@ -94,6 +89,9 @@ final class LeaderInquiry implements Inquiry {
                             && !confirmed.containsAll(voters.all());
             if (doubtful || !voters.isMajority(confirmed)) {
                 return;
+            }
+            if (!round.exact && !confirmed.containsAll(first)) {
+                first.stream().filter(voter -> !confirmed.contains(voter)).forEach(members::avoid);
             }
         }
         if (!isOver()) {

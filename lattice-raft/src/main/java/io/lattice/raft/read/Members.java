@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Chooses the members that an [Inquiry] asks, and sends its requests. Thread-safe.
 final class Members {
-    /// How long a witness that has refused or was late is asked last.
+    /// How long a voter that has refused or was late is asked last.
     private static final long AVOIDED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final LeadershipView raft;
@@ -31,7 +31,6 @@ final class Members {
     private final Distances distances;
     private final Pauses clock;
     private final Map<String, Long> avoidedUntil = new ConcurrentHashMap<>();
-    private volatile String preferred = "";
 
     Members(LeadershipView raft, PeerSender peers, Distances distances, Pauses clock) {
         this.raft = raft;
@@ -50,9 +49,7 @@ final class Members {
 
     /// Returns the other voters, beginning with those that should respond soonest.
     List<String> others(Voters voters) {
-        SequencedSet<String> ordered = new LinkedHashSet<>();
-        ordered.add(preferred);
-        ordered.addAll(distances.nearestFirst());
+        SequencedSet<String> ordered = new LinkedHashSet<>(distances.nearestFirst());
         ordered.addAll(voters.current());
         ordered.addAll(voters.previous());
         avoidedUntil.values().removeIf(until -> clock.nanos() - until >= 0);
@@ -76,14 +73,14 @@ final class Members {
         return added;
     }
 
-    /// Records that a voter has responded in time to form the leader's majority, so that it is asked first.
-    void prefer(String voter) {
-        preferred = voter;
+    /// Returns the time after which the response of any of these voters is late.
+    long patienceNanos(List<String> asked) {
+        return distances.nanosToFurthest(asked) + ReadIndex.HEDGE_NANOS;
     }
 
-    /// Records that a witness has refused or was late.
-    void avoid(String witness) {
-        avoidedUntil.put(witness, clock.nanos() + AVOIDED_NANOS);
+    /// Records that a voter has refused or was late.
+    void avoid(String voter) {
+        avoidedUntil.put(voter, clock.nanos() + AVOIDED_NANOS);
     }
 
     void askForTerm(String voter, Consumer<@Nullable PeerReply> callback) {

@@ -61,7 +61,7 @@ public final class ReadIndex {
     /// The duration from which a round counts as slow. etcd repeats its request after this time.
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /// The delay after which a round also asks the voters that it did not need at first.
+    /// The delay beyond the round trip after which a round also asks the voters that it did not need at first.
     static final long HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /// The maximum number of reads that may wait for the next round.
@@ -98,7 +98,7 @@ public final class ReadIndex {
         this.raft = raft;
         this.members = new Members(raft, peers, distances, pauses);
         this.timing = new RoundTiming(distances);
-        this.stall = new ApplyStall(applyWait, this::join, pauses.nanos());
+        this.stall = new ApplyStall(applyWait, this::join);
         this.applyWait = applyWait;
         this.pauses = pauses;
     }

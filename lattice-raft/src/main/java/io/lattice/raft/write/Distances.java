@@ -12,6 +12,7 @@ public final class Distances {
     private final LeadershipView raft;
     private final ToLongFunction<String> roundTrips;
     private volatile long travelNanos;
+    private volatile List<Voter> reached = List.of();
     private volatile List<String> nearestFirst = List.of();
 
     /// @param roundTrips returns the round-trip time to a member in nanoseconds, or 0 if it is unknown or unreachable
@@ -25,7 +26,7 @@ public final class Distances {
     /// Reads the round-trip times again. Called a few times a second while the group is open.
     public void refresh() {
         Voters voters = raft.voters();
-        List<Voter> reached =
+        reached =
                 voters.all().stream()
                         .filter(voter -> !voter.equals(raft.raftId()))
                         .map(voter -> new Voter(voter, roundTrips.applyAsLong(voter)))
@@ -36,11 +37,11 @@ public final class Distances {
         String leader = raft.leader();
         travelNanos =
                 leader == null || leader.equals(raft.raftId())
-                        ? nanosToMajority(voters, reached)
+                        ? nanosToMajority(voters)
                         : roundTrips.applyAsLong(leader);
     }
 
-    private long nanosToMajority(Voters voters, List<Voter> reached) {
+    private long nanosToMajority(Voters voters) {
         Set<String> majority = new HashSet<>(Set.of(raft.raftId()));
         long nanos = 0;
         for (int i = 0; i < reached.size() && !voters.isMajority(majority); i++) {
@@ -54,6 +55,15 @@ public final class Distances {
     /// round trip to the leader, or on the leader, to the voter that completes a majority.
     public long travelNanos() {
         return travelNanos;
+    }
+
+    /// Returns the longest round-trip time to any of some members, or 0 if none is known.
+    public long nanosToFurthest(List<String> members) {
+        long nanos = 0;
+        for (Voter voter : reached) {
+            nanos = members.contains(voter.raftId) ? voter.nanos : nanos;
+        }
+        return nanos;
     }
 
     /// Returns the other voters that can be reached, beginning with the nearest.

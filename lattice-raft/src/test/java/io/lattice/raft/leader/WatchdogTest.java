@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /// The watchdog of n1, the leader of n1, n2 and n3, by a clock that the test moves.
@@ -81,9 +81,9 @@ class WatchdogTest {
         }
 
         @Override
-        public void askTerm(String raftId, LongConsumer answer) {
+        public void askWhetherRunning(String raftId, Consumer<Boolean> answer) {
             asked.add(raftId);
-            answer.accept(answeredTerm);
+            answer.accept(answeredTerm > 0);
         }
     }
 

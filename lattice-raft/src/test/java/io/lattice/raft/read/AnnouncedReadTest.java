@@ -17,10 +17,11 @@ class AnnouncedReadTest extends ReadIndexFixture {
     void announce() {
         standing.commits(COMMITTED);
         standing.announces(Map.of("n2", ANNOUNCED, "n3", ANNOUNCED));
-        readIndex.tick(time.nanos());
     }
 
     private void stall() {
+        readIndex.tick(time.nanos());
+        assertThat(peers.isQuiet()).as("a read that has just begun to wait").isTrue();
         time.pass(ApplyStall.PATIENCE_NANOS);
         readIndex.tick(time.nanos());
     }

@@ -147,6 +147,38 @@ class OneRoundTripReadTest extends ReadIndexFixture {
     }
 
     @Test
+    void aDistantWitnessGetsItsRoundTrip() {
+        followAmongFive();
+        roundTrips.putAll(Map.of("n2", MS, "n3", 70 * MS, "n4", 30 * MS));
+        distances.refresh();
+        read("a");
+        peers.next("n2").conditionalIndex(33);
+
+        hedge();
+        peers.next("n4").term(5);
+
+        assertThat(events).containsExactly("a");
+        assertThat(peers.isQuiet()).isTrue();
+    }
+
+    @Test
+    void theLeaderReturnsToItsNearestVoter() {
+        roundTrips.putAll(Map.of("n2", 4 * MS, "n3", MS));
+        distances.refresh();
+        read("a");
+        peers.next("n3").lost();
+        peers.next("n2").term(5);
+        read("b");
+        peers.next("n2").term(5);
+
+        time.pass(6 * SECOND);
+        read("c");
+        peers.next("n3").term(5);
+
+        assertThat(events).containsExactly("a", "b", "c");
+    }
+
+    @Test
     void eachOfAFewReadsGetsItsOwnRoundAtOnce() {
         beDistant();
         read("a");
