@@ -118,8 +118,11 @@ public final class RequestChecks {
     }
 
     /// Returns whether a read-only transaction may be served from local state, because all its
-    /// ranges are serializable.
+    /// ranges are serializable. Unlike in etcd, compares without any range are not, because nothing has asked for that.
     public static boolean isSerializable(TxnRequest request) {
+        if (request.getSuccessCount() + request.getFailureCount() == 0) {
+            return request.getCompareCount() == 0;
+        }
         return request.getSuccessList().stream().allMatch(RequestChecks::isSerializableRange)
                 && request.getFailureList().stream().allMatch(RequestChecks::isSerializableRange);
     }

@@ -146,6 +146,14 @@ final class RequestChecksTest {
     }
 
     @Test
+    void comparesAloneAreLinearizable() {
+        TxnRequest comparing =
+                TxnRequest.newBuilder().addCompare(Compare.getDefaultInstance()).build();
+
+        assertThat(RequestChecks.isSerializable(comparing)).isFalse();
+    }
+
+    @Test
     void whatReadsOrComparesDependsOnWhatIsStored() {
         TxnRequest comparing =
                 TxnRequest.newBuilder()
