@@ -90,6 +90,7 @@ public final class EtcdClient implements AutoCloseable {
     private volatile int current;
     private volatile boolean reached;
     private volatile boolean compared;
+    private volatile boolean needsLeader = true;
     private volatile @Nullable String token;
     private volatile @Nullable String tenant;
 
@@ -114,6 +115,11 @@ public final class EtcdClient implements AutoCloseable {
     /// Lets the endpoints belong to several lives of a cluster. The client stays with the first that responds.
     public void allowSeveralLives() {
         compared = true;
+    }
+
+    /// Lets a member without a leader serve the further calls, instead of moving on to another endpoint.
+    public void allowNoLeader() {
+        needsLeader = false;
     }
 
     public <T> T kv(Function<KVGrpc.KVBlockingStub, T> request)
@@ -270,7 +276,9 @@ public final class EtcdClient implements AutoCloseable {
             passOverHungEndpoint(deadline);
             int tried = current;
             try {
-                T answer = request.apply(authorized(endpoints.get(tried).calls(deadline), true));
+                T answer =
+                        request.apply(
+                                authorized(endpoints.get(tried).calls(deadline), needsLeader));
                 reached = true;
                 return answer;
             } catch (StatusRuntimeException e) {

@@ -48,6 +48,9 @@ final class TenantSnapshotCommand extends MaintenanceCommand {
                             : "\"%s\" already exists. Choose a new file name for the snapshot."
                                     .formatted(file));
         }
+        if (serializable) {
+            client.allowNoLeader();
+        }
         // These calls also find an endpoint that responds.
         StatusResponse status = serializable ? client.status() : currentStatus(client);
         Path part = Files.createTempFile(folder, "snapshot", ".part");
