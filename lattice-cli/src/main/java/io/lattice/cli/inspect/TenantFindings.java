@@ -34,6 +34,20 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
         view.getTenantsList().forEach(this::checkAdoption);
         checkTenantData(reports);
         view.getTenantsList().forEach(tenant -> checkGrowth(tenant, reports));
+        view.getTenantsList().forEach(this::checkLeases);
+    }
+
+    private void checkLeases(TenantReport tenant) {
+        if (tenant.getLeasesMax() == 0
+                || tenant.getLeases() <= QUOTA_SHARE_MAX * (double) tenant.getLeasesMax()) {
+            return;
+        }
+        String text =
+                "Tenant %s has %d leases, and its limit is %d. At the limit, a client that holds many gets no more."
+                        .formatted(tenant.getName(), tenant.getLeases(), tenant.getLeasesMax());
+        findings.warning(
+                text,
+                "Run `lattice top --by client` to find a client that keeps asking for leases, or raise limits.leases_max. See \"A client leaks watchers or leases\" in docs/troubleshooting.md.");
     }
 
     private void checkAdoption(TenantReport tenant) {

@@ -7,6 +7,8 @@ import io.lattice.proto.admin.RestrictionList;
 import io.lattice.proto.admin.RestrictionStatus;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
@@ -46,11 +48,14 @@ abstract class ClientRestrictCommand extends ClientChangeCommand {
                                 .setBytesPerSecond(request.getBytesPerSecond())
                                 .setRemainingSeconds(request.getSeconds())
                                 .build());
-        report(
-                result,
-                client().contains(" at ")
-                        ? state
-                        : state
-                                + ". This applies only to the calls from that host that have neither a certificate nor a user.");
+        List<String> sentences = new ArrayList<>(List.of(state));
+        if (!client().contains(" at ")) {
+            sentences.add(
+                    "This applies only to the calls from that host that have neither a certificate nor a user");
+        }
+        if (request.getBlocked()) {
+            sentences.add("Its leases will expire, so it loses its leased keys and its locks");
+        }
+        report(result, String.join(". ", sentences) + (sentences.size() > 1 ? "." : ""));
     }
 }

@@ -289,6 +289,9 @@ final class ClusterSurveyTest {
         assertWarning(
                 report -> report.getTenantsBuilder(0).setQuotaBytes(1_000).setStoredBytes(900),
                 "900 B of its quota of 1.0 KB");
+        assertWarning(
+                report -> report.getTenantsBuilder(0).setLeasesMax(200).setLeases(170),
+                "has 170 leases, and its limit is 200");
         assertWarning(report -> report.setDiskBytes(1_000).setFreeBytes(50), "only 50 B");
         assertWarning(
                 report -> report.getGroupsBuilder(0).getMembersBuilder(1).setLagEntries(9_000),

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.lattice.raft.connections.FairReserve;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Tracks one tenant's usage of a node-wide resource limit (a [Pool]) and decides whether the
@@ -91,11 +92,37 @@ public final class Share {
         return tenant.held.addAndGet(amount);
     }
 
-    private boolean keepIfAllowed(long amount, long total) {
+    /// Returns by how much the tenant or the pool exceeds its limit after an amount was counted.
+    private long excess(long amount, long total) {
         long excess = total - max();
-        if (total - amount >= pool.reserve()) {
-            excess = Math.max(excess, pool.borrowed() - pool.shared());
+        return total - amount >= pool.reserve()
+                ? Math.max(excess, pool.borrowed() - pool.shared())
+                : excess;
+    }
+
+    /// Takes one unit of a stored resource, of which only the caller knows how much a client holds.
+    ///
+    /// @param reserve by how much the limit may be exceeded
+    /// @param isLight tests whether the client may use that reserve
+    /// @throws StatusRuntimeException with the refusal if the client may not have the unit
+    public void takeOrUseReserve(long reserve, BooleanSupplier isLight) {
+        long total = count(1) + pool.stored(tenant.keyspace);
+        boolean allowed = false;
+        try {
+            long excess = excess(1, total);
+            allowed = excess <= 0 || (excess <= reserve && isLight.getAsBoolean());
+        } finally {
+            if (!allowed) {
+                release(1);
+            }
         }
+        if (!allowed) {
+            throw refusalOf(total).asRuntimeException();
+        }
+    }
+
+    private boolean keepIfAllowed(long amount, long total) {
+        long excess = excess(amount, total);
         if (excess <= 0 || isLight(excess, 0)) {
             return true;
         }

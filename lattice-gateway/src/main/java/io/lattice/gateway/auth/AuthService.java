@@ -458,11 +458,8 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         Share share = memory.of(tenant.keyspace());
         long bytes = ENTRY_BYTES + (long) command.getAuth().getSerializedSize();
         share.take(bytes);
-        writes.propose(
-                command.build(),
-                reply,
-                new Releasing(share, bytes, answer),
-                () -> share.release(bytes));
+        Runnable release = () -> share.release(bytes);
+        writes.propose(command.build(), reply, new Releasing(release, answer), release);
     }
 
     private static boolean grows(AuthCommand change) {

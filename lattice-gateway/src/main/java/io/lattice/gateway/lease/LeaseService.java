@@ -81,6 +81,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     private final SecureRandom random = new SecureRandom();
     private final LeaseCuts cuts = new LeaseCuts(System::nanoTime);
+    private final LeaseAllowances allowances = new LeaseAllowances();
     private final long keysBytesMax;
     private final Pools pools;
     private final Authorities authorities;
@@ -156,15 +157,33 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     /// @throws StatusRuntimeException if the tenant has reached its limit on leases
     private void propose(
             Route route, LeaseGrantRequest grant, Reply<?> reply, Proposer.Completion completion) {
-        Share leases = pools.of(Limit.LEASES).of(route.keyspace());
-        leases.take(1);
+        int keyspace = route.keyspace();
+        Share leases = pools.of(Limit.LEASES).of(keyspace);
+        LeaseAllowances.Grant taken =
+                allowances.take(
+                        leases,
+                        keyspace,
+                        reply.client(),
+                        grant.getID(),
+                        id -> exists(keyspace, id));
+        Runnable release =
+                () -> {
+                    taken.decide();
+                    leases.release(1);
+                };
         authorities
-                .of(route.keyspace())
+                .of(keyspace)
                 .write(
                         route.command().setLeaseGrant(grant).build(),
                         reply,
-                        new Releasing(leases, 1, completion),
-                        () -> leases.release(1));
+                        new Releasing(release, completion),
+                        release);
+    }
+
+    private boolean exists(int keyspace, long id) {
+        try (ReadView view = group.store().view()) {
+            return new LeaseReader(view, keyspace).find(id) != null;
+        }
     }
 
     /// Grants a lease with a random positive ID. Retries with another ID if that one exists.

@@ -5,6 +5,7 @@ import io.grpc.Deadline;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.admission.ClientRestrictions;
+import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.inspect.ViewExchange;
@@ -81,6 +82,7 @@ final class NodeReports implements ViewExchange.Source {
     private final AdminParts parts;
     private final NodeObserver observer;
     private final VitalsMeter vitals;
+    private final Pool leases;
 
     NodeReports(
             LatticeConfig config,
@@ -88,7 +90,9 @@ final class NodeReports implements ViewExchange.Source {
             Manifests manifests,
             ClusterAccess access,
             NodeObserver observer,
-            VitalsMeter vitals) {
+            VitalsMeter vitals,
+            Pool leases) {
+        this.leases = leases;
         this.vitals = vitals;
         this.config = config;
         this.groups = groups;
@@ -401,7 +405,8 @@ final class NodeReports implements ViewExchange.Source {
                         .setSuspended(!tenant.service().active())
                         .setStoredBytes(store.keyspaceBytes(keyspace, true))
                         .setQuotaBytes(tenant.quota().storedBytes())
-                        .setLeases(store.leaseCount(keyspace));
+                        .setLeases(store.leaseCount(keyspace))
+                        .setLeasesMax(leases.of(keyspace).max());
         try (ReadView view = store.view()) {
             report.setRevision(view.revision(keyspace))
                     .setCompactRevision(Math.max(0, view.compactRevision(keyspace)))

@@ -1,6 +1,7 @@
 package io.lattice.server.node;
 
 import io.grpc.ServerTransportFilter;
+import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.RequestIds;
 import io.lattice.gateway.http.EtcdServices;
@@ -73,7 +74,15 @@ final class NodeTelemetry implements AutoCloseable {
                         new Disks(config.paths().dataDir(), config.paths().walDir()),
                         new CertificateDates(certificates::materials));
         VitalsMeter vitals = new VitalsMeter(node, groups, instruments, certificates);
-        this.reports = new NodeReports(config, groups, manifests, node.access(), observer, vitals);
+        this.reports =
+                new NodeReports(
+                        config,
+                        groups,
+                        manifests,
+                        node.access(),
+                        observer,
+                        vitals,
+                        node.pools().of(Limit.LEASES));
         node.threads()
                 .repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, vitals::poll);
     }

@@ -78,7 +78,7 @@ public final class ClientSearch {
         if (!found.contains(client)) {
             throw ClusterCatalog.refusal(
                     Status.NOT_FOUND,
-                    "no node %shas seen a client %s lately.%s Use a name that `lattice top --by client` prints, or add --force for a client that has not connected yet."
+                    "no node %shas seen a client %s lately.%s Use a name that `lattice top --by client` prints, which is that of the certificate if a user logs in over one. Add --force only for a client that has not connected yet."
                             .formatted(
                                     replies.size() < nodes.size() ? "that responded " : "",
                                     ClusterCatalog.quote(client),

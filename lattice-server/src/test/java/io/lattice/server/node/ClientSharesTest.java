@@ -19,6 +19,7 @@ import io.lattice.proto.etcdserverpb.LeaseGrantRequest;
 import io.lattice.proto.etcdserverpb.LeaseGrpc;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.lattice.proto.etcdserverpb.LeaseRevokeRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.etcdserverpb.WatchGrpc;
 import io.lattice.proto.etcdserverpb.WatchRequest;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class ClientSharesTest {
     private static final int LIMIT = 8;
+    private static final int LEASES = 128;
     private static final int BURST = 5_000;
     private static final String LIMITS =
             """
@@ -50,8 +52,9 @@ final class ClientSharesTest {
             streams_max = %1$d
             watchers_max = %1$d
             waiters_max = %1$d
+            leases_max = %2$d
             """
-                    .formatted(LIMIT);
+                    .formatted(LIMIT, LEASES);
     private static final ByteString KEY = copyFromUtf8("k");
     private static final WatchRequest WATCH =
             WatchRequest.newBuilder()
@@ -131,6 +134,27 @@ final class ClientSharesTest {
         await().until(() -> requestBytes() > 20_000);
         call.request(BURST);
         await().until(() -> responses.unread() == BURST && requestBytes() == 0);
+    }
+
+    @Test
+    void aClientThatLeaksLeasesStopsAtTheLimitAndOthersStillGetAFew() {
+        var leaking = LeaseGrpc.newBlockingStub(from("127.0.0.2"));
+        var calm = LeaseGrpc.newBlockingStub(from("127.0.0.1"));
+        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+        for (int i = 0; i < LEASES; i++) {
+            leaking.leaseGrant(grant);
+        }
+        assertThatThrownBy(() -> leaking.leaseGrant(grant)).hasMessageContaining("leases_max");
+
+        calm.leaseGrant(grant);
+        for (int i = 0; i < 20; i++) {
+            long id = calm.leaseGrant(grant).getID();
+            assertThatThrownBy(() -> calm.leaseGrant(grant)).hasMessageContaining("leases_max");
+            calm.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
+        }
+
+        assertThatThrownBy(() -> leaking.leaseGrant(grant)).hasMessageContaining("leases_max");
+        assertThat(used(Limit.LEASES)).isEqualTo(LEASES + 1);
     }
 
     @Test
