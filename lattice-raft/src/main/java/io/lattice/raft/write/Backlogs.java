@@ -42,7 +42,8 @@ final class Backlogs {
     private static final int CALM_BATCHES = 4;
 
     /// Slow processors get down to this part of a share into a batch, in steps of one percent for each entry.
-    private static final int PERCENT_MIN = 25;
+    /// With less, a heavy client would lose most of its throughput.
+    private static final int PERCENT_MIN = 50;
 
     /// Further clients count as light, and are not remembered.
     private static final int CLIENTS_MAX = 4_096;

@@ -124,7 +124,7 @@ class CommandQueueTest {
     void shortBatchesShrinkWhileTheyAreSlowAndGrowAgain() {
         int quick = sizeAfterEntriesOf(Duration.ofMillis(5));
 
-        assertThat(sizeAfterEntriesOf(Duration.ofMillis(50))).isBetween(quick / 5, quick / 3);
+        assertThat(sizeAfterEntriesOf(Duration.ofMillis(50))).isBetween(quick / 3, 2 * quick / 3);
         assertThat(sizeAfterEntriesOf(Duration.ofMillis(5))).isEqualTo(quick);
     }
 
