@@ -45,6 +45,10 @@ final class Schema implements AutoCloseable {
 
     private static final int KEY_FILE_GROWTH = 4;
 
+    /// With the default of two, a checkpoint that begins during a flush stops all writes until that flush ends. The third
+    /// stays within twice the budget, because RocksDB cuts a memtable at half the budget while another is being flushed.
+    private static final int MEMTABLES_MAX = 3;
+
     private static final double MEMTABLE_BLOOM_SHARE = 0.05;
     private static final long MAX_LOG_BYTES = 8L << 20;
     private static final int WRITE_BACK_BYTES = 512 << 10;
@@ -231,6 +235,7 @@ final class Schema implements AutoCloseable {
                 tidied(unrewritten())
                         .setTableFormatConfig(table)
                         .setWriteBufferSize(options.memtableBytes())
+                        .setMaxWriteBufferNumber(MEMTABLES_MAX)
                         .setLevelCompactionDynamicLevelBytes(true)
                         .setCompressionType(CompressionType.LZ4_COMPRESSION)
                         .setMemtablePrefixBloomSizeRatio(sought ? MEMTABLE_BLOOM_SHARE : 0)
