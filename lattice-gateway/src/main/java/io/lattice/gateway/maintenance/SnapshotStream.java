@@ -47,6 +47,9 @@ final class SnapshotStream implements ResponseMemory.Holder {
     /// The chunk size, which is the same as etcd's.
     private static final int PIECE_BYTES = 32 << 10;
 
+    /// With gRPC's default of one chunk, this thread and the event loop would take turns for each chunk.
+    private static final int UNSENT_BYTES_MAX = 8 * PIECE_BYTES;
+
     /// The memory claimed for the chunks in flight and for one large record with its page.
     private static final long MEMORY_BYTES = 2 << 20;
 
@@ -84,6 +87,7 @@ final class SnapshotStream implements ResponseMemory.Holder {
         this.tenants = tenants;
         this.keyspace = keyspace;
         this.call = call;
+        call.setOnReadyThreshold(UNSENT_BYTES_MAX);
         call.setOnReadyHandler(this::wake);
         call.setOnCancelHandler(() -> cutOff(Status.CANCELLED));
     }
