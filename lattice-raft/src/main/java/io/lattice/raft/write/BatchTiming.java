@@ -58,7 +58,8 @@ final class BatchTiming {
     /// @param ageNanos the age of the oldest entry in flight
     long entrySpacing(int inFlight, long ageNanos) {
         long travel = roundTripNanos.getAsLong();
-        return (inFlight < LIGHT_ENTRIES_MAX || Overlap.isFar(travel)) && overlapsAtOnce(ageNanos)
+        return inFlight < LIGHT_ENTRIES_MAX + entries.roomToTravel(travel)
+                        && overlapsAtOnce(ageNanos)
                 ? 0
                 : entries.spacing(travel);
     }

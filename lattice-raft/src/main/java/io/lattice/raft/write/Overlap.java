@@ -73,6 +73,14 @@ public final class Overlap {
                 : inFlight;
     }
 
+    /// Returns how many further batches may be in flight because they travel. That is three times the number that the network
+    /// holds if each batch follows the last as soon as the members can take it. It falls while the members are slow.
+    long roomToTravel(long roundTripNanos) {
+        return isFar(roundTripNanos)
+                ? 3 * roundTripNanos / Math.max(1, averageNanos - roundTripNanos)
+                : 0;
+    }
+
     /// Returns the least time between the starts of two entries or two rounds of reads, or [#NEVER].
     public long spacing(long roundTripNanos) {
         return isFar(roundTripNanos) && averageNanos > 0

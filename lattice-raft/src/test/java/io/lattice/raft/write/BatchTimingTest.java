@@ -85,6 +85,16 @@ class BatchTimingTest {
     }
 
     @Test
+    void slowMembersGetNoThirdEntryAtOnceEvenAtADistance() {
+        long travel = TimeUnit.MILLISECONDS.toNanos(2);
+        timing.measureDistanceBy(() -> travel);
+        timing.entryEnded(now - 8 * travel, now);
+
+        assertThat(timing.entrySpacing(1, 0)).isZero();
+        assertThat(timing.entrySpacing(BatchTiming.LIGHT_ENTRIES_MAX, 0)).isPositive();
+    }
+
+    @Test
     void whatWasRefusedIsNotSentAgainAtOnce() {
         timing.retryLater(now);
 
