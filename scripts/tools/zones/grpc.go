@@ -129,8 +129,10 @@ func awaitResponse(responses clientv3.WatchChan) error {
 	return response.Err()
 }
 
+// createWatch times the second watch on a stream, because the client logs in again for each new stream.
 func createWatch(ctx context.Context, _ *cluster, m *member, timed timer) error {
-	return timed(func() error { return awaitResponse(m.client.Watch(ctx, "watched", clientv3.WithCreatedNotify())) })
+	create := func() error { return awaitResponse(m.client.Watch(ctx, "watched", clientv3.WithCreatedNotify())) }
+	return errors.Join(create(), timed(create))
 }
 
 // event times a put until all watchers on its member have its event.
@@ -178,7 +180,12 @@ func addLearner(ctx context.Context, c *cluster, m *member, timed timer) error {
 		return
 	})
 	if err == nil {
-		_, err = m.root.MemberRemove(ctx, added.Member.ID)
+		// A member of etcd may not know the learner yet, and the next one may still know it.
+		insist(ctx, func(ctx context.Context) error { _, err := m.root.MemberRemove(ctx, added.Member.ID); return err })
+		for _, other := range c.members {
+			_, listErr := other.root.MemberList(ctx)
+			err = errors.Join(err, listErr)
+		}
 	}
 	return err
 }
