@@ -14,6 +14,8 @@ import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.Distances;
+import io.lattice.raft.write.Overlap;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.LogPosition;
@@ -60,6 +62,7 @@ public final class GroupHandle implements GroupReplica {
     private final Leadership leadership;
     private final GroupHealth health;
     private final PeerQueries peers;
+    private final Distances distances;
     private final ApplyEvents events;
     private final RaftMetrics metrics;
     private final @Nullable PeerSchemes schemes;
@@ -82,9 +85,11 @@ public final class GroupHandle implements GroupReplica {
             Leadership leadership,
             GroupHealth health,
             PeerSender peers,
+            Distances distances,
             ApplyEvents events,
             @Nullable PeerSchemes schemes) {
         this.schemes = schemes;
+        this.distances = distances;
         this.view = view;
         this.proposer = proposer;
         this.readIndex = readIndex;
@@ -125,6 +130,11 @@ public final class GroupHandle implements GroupReplica {
     @Override
     public boolean knowsLeader() {
         return view.leader() != null;
+    }
+
+    /// Returns whether a request of this node spends much of its time in the network.
+    public boolean isDistant() {
+        return Overlap.isFar(distances.travelNanos());
     }
 
     public ReadIndex readIndex() {

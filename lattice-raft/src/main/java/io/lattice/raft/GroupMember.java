@@ -236,6 +236,7 @@ public final class GroupMember {
                         leadership,
                         health,
                         members,
+                        distances,
                         applyEvents,
                         tls == null ? null : tls.schemes());
         view.announcements().allowIf(this::mayAnnounce);

@@ -34,6 +34,9 @@ import java.util.function.IntToLongFunction;
 /// A hundred thousand keepalives therefore cost only a few entries, and a client that renews one
 /// lease after the other does not wait.
 ///
+/// A distant follower proposes its renewals itself while they come one at a time, which saves a round trip. It learns the
+/// outcome only when it applies the entry. So if that is slow, it asks the leader as well.
+///
 /// A second-stage batch is always proposed directly, even if its node has lost the leadership in
 /// the meantime. It is never passed to another node for more batching, which keeps nodes from
 /// waiting for each other. If the leader does not confirm a first-stage batch within two seconds,
@@ -45,6 +48,12 @@ public final class GroupRenewals {
     /// How long a node waits for a response from the leader, which may have failed in the meantime.
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
 
+    /// How long a follower waits for its own proposal before it asks the leader.
+    private static final Duration PROPOSAL_LIMIT = Duration.ofMillis(200);
+
+    /// The number of batches that go to the leader after one that had several renewals, or whose proposal was slow.
+    private static final int GATHERED_BATCHES = 16;
+
     private final Member member;
     private final Duration timeout;
     private final IntFunction<Executor> executors;
@@ -54,6 +63,9 @@ public final class GroupRenewals {
     /// The operations that renewals need from this node's member of the Raft group.
     interface Member {
         boolean leads();
+
+        /// Returns whether a round trip to the leader takes long enough to be worth saving.
+        boolean isDistant();
 
         /// Proposes a command. The completion is called exactly once.
         void propose(Command command, Proposer.Completion completion);
@@ -184,12 +196,62 @@ public final class GroupRenewals {
     private final class ToLeader implements Renewals.Sender {
         private final Route route;
 
+        /// The batches that still go to the leader in any case. One batch is in flight at a time.
+        private volatile int gathered;
+
         ToLeader(Route route) {
             this.route = route;
         }
 
         @Override
         public void send(LeaseRenew renew, Proposer.Completion completion) {
+            gathered = renew.getIdsCount() > 1 ? GATHERED_BATCHES : Math.max(0, gathered - 1);
+            if (gathered == 0 && member.isDistant() && !member.leads()) {
+                propose(renew, completion);
+            } else {
+                ask(renew, completion);
+            }
+        }
+
+        private void propose(LeaseRenew renew, Proposer.Completion completion) {
+            CompletableFuture<Outcome> applied = new CompletableFuture<>();
+            var _ =
+                    applied.orTimeout(PROPOSAL_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                            .whenComplete((outcome, failure) -> {
+                                if (failure == null) {
+                                    count(outcome);
+                                    completion.done(outcome);
+                                } else {
+                                    gathered = GATHERED_BATCHES;
+                                    Renewals.executeOn(
+                                            executors.apply(route.keyspace()),
+                                            () -> ask(renew, completion));
+                                }
+                            });
+            member.propose(
+                    commandOf(route, renew),
+                    new Proposer.Completion() {
+                        @Override
+                        public void done(Outcome outcome) {
+                            applied.complete(outcome);
+                        }
+
+                        @Override
+                        public void failed(ProposalFailure failure) {
+                            applied.completeExceptionally(
+                                    new IllegalStateException(failure.name()));
+                        }
+                    });
+        }
+
+        private static void count(Outcome outcome) {
+            if (outcome instanceof Outcome.Applied(LeaseRenewed renewed, _)
+                    && renewed.getTtls(0) > 0) {
+                Count.LEASES_RENEWED.increment();
+            }
+        }
+
+        private void ask(LeaseRenew renew, Proposer.Completion completion) {
             RenewRequest request =
                     RenewRequest.newBuilder()
                             .setKeyspace(route.keyspace())
@@ -230,6 +292,11 @@ public final class GroupRenewals {
         @Override
         public boolean leads() {
             return group.view().isReadyLeader();
+        }
+
+        @Override
+        public boolean isDistant() {
+            return group.isDistant();
         }
 
         @Override

@@ -42,6 +42,11 @@ class GroupRenewalsTest {
         }
 
         @Override
+        public boolean isDistant() {
+            return distant;
+        }
+
+        @Override
         public void propose(Command command, Proposer.Completion completion) {
             completions.add(completion);
             proposed.add(command);
@@ -86,6 +91,29 @@ class GroupRenewalsTest {
     private volatile @Nullable Node reachable = leader;
 
     private volatile boolean shortReplies;
+    private volatile boolean distant;
+
+    @Test
+    void aDistantFollowerProposesALoneRenewalItself() throws Exception {
+        distant = true;
+        follower.renew(1);
+
+        assertThat(follower.apply()).containsExactly(1L);
+        assertThat(follower.told()).isEqualTo("1:10");
+    }
+
+    @Test
+    void aDistantFollowerThatAppliesNothingAsksTheLeader() throws Exception {
+        distant = true;
+        follower.renew(1);
+
+        assertThat(leader.apply()).containsExactly(1L);
+        assertThat(follower.told()).isEqualTo("1:10");
+
+        follower.renew(2);
+        assertThat(leader.apply()).containsExactly(2L);
+        assertThat(follower.proposed).hasSize(1);
+    }
 
     @Test
     void renewalsOfAllNodesShareTheLeadersEntry() throws Exception {

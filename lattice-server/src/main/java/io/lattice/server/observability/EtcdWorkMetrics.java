@@ -74,7 +74,7 @@ final class EtcdWorkMetrics {
                 Count.LEASES_GRANTED.sum());
         families.counter(
                 "etcd_debugging_lease_renewed_total",
-                "Leases that this node renewed as the leader.",
+                "Leases that this node renewed, as the leader or as a distant follower.",
                 Count.LEASES_RENEWED.sum());
         families.counter(
                 "etcd_debugging_lease_revoked_total",

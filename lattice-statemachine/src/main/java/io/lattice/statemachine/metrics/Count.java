@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.LongAdder;
 @SuppressWarnings("ImmutableEnumChecker") // Each constant is a counter of the process.
 public enum Count {
     LEASES_GRANTED,
-    /// Leases that this node renewed as the leader.
+    /// Leases that this node renewed, as the leader or as a distant follower.
     LEASES_RENEWED,
     /// Leases that ended, whether a client revoked them or they expired.
     LEASES_REVOKED,
