@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param own this node's proposal in the entry; null if there is none
 /// @param forwarded the other nodes' proposals in the entry that have not received a response yet
+/// @param clients whose commands the entry could take
 record EntryInFlight(
         BatchMessage message,
+        Clients clients,
         @Nullable PendingProposal own,
         List<Forwarded> forwarded,
         long beganNanos) {
@@ -33,31 +35,35 @@ record EntryInFlight(
     /// @param term the term in which this node leads, and in which the proposals were accepted
     /// @param second the time for the entry, or 0
     /// @param ownFirst whether this node's commands take priority if not everything fits
+    /// @param clients whose commands to take. For the light ones, [#hasLight] must hold
     static EntryInFlight take(
             ForwardedQueue forwarded,
             PendingProposals proposals,
             long term,
             long second,
             EntryPrelude prelude,
-            boolean ownFirst) {
+            boolean ownFirst,
+            Clients clients,
+            long now) {
         CommandQueue waiting = proposals.waiting();
-        long now = System.nanoTime();
         long room = waiting.batchBytesMax();
         CommandBatch.Builder batch = CommandBatch.newBuilder().setSecond(second);
         PendingProposal own = null;
-        if (ownFirst && !waiting.isEmpty()) {
-            own = proposals.take(Clients.ALL, room);
-            room -= own.proposal.getSerializedSize();
+        List<Forwarded> taken = new ArrayList<>();
+        if (clients == Clients.ALL) {
+            if (ownFirst && !waiting.isEmpty()) {
+                own = proposals.take(Clients.ALL, room);
+                room -= own.proposal.getSerializedSize();
+            }
+            taken.addAll(forwarded.takeInto(batch, room, own == null));
+            room -= taken.stream().mapToLong(Forwarded::bytes).sum();
+            if (own == null
+                    && !waiting.isEmpty()
+                    && (taken.isEmpty() || waiting.firstFits(Clients.ALL, room, now))) {
+                own = proposals.take(Clients.ALL, room);
+            }
         }
-        List<Forwarded> taken = forwarded.takeInto(batch, room, own == null);
-        room -= taken.stream().mapToLong(Forwarded::bytes).sum();
-        if (own == null
-                && !waiting.isEmpty()
-                && (taken.isEmpty() || waiting.firstFits(Clients.ALL, room, now))) {
-            own = proposals.take(Clients.ALL, room);
-        } else if (own == null
-                && waiting.backlogs().protects(now)
-                && waiting.firstFits(Clients.LIGHT, LIGHT_BYTES_MAX, now)) {
+        if (own == null && hasLight(waiting, now)) {
             own = proposals.take(Clients.LIGHT, LIGHT_BYTES_MAX);
         }
         taken.addAll(forwarded.takeLightInto(batch, LIGHT_BYTES_MAX));
@@ -71,7 +77,17 @@ record EntryInFlight(
         if (first != null) {
             batch.addProposals(0, Proposal.newBuilder().addCommands(first));
         }
-        return new EntryInFlight(new BatchMessage(batch.build(), term), own, taken, now);
+        return new EntryInFlight(new BatchMessage(batch.build(), term), clients, own, taken, now);
+    }
+
+    /// Returns whether a light client of any node has a small command waiting.
+    static boolean hasLight(ForwardedQueue forwarded, CommandQueue waiting, long nowNanos) {
+        return forwarded.hasLight(LIGHT_BYTES_MAX) || hasLight(waiting, nowNanos);
+    }
+
+    private static boolean hasLight(CommandQueue waiting, long nowNanos) {
+        return waiting.backlogs().protects(nowNanos)
+                && waiting.firstFits(Clients.LIGHT, LIGHT_BYTES_MAX, nowNanos);
     }
 
     int bytes() {

@@ -3,6 +3,7 @@ package io.lattice.raft.write;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.peer.ForwardReply;
 import io.lattice.proto.peer.ForwardRequest;
+import io.lattice.raft.write.CommandQueue.Clients;
 import io.lattice.raft.write.ForwardedQueue.Forwarded;
 import io.lattice.statemachine.apply.LogPosition;
 import java.util.ArrayList;
@@ -18,6 +19,9 @@ import org.slf4j.LoggerFactory;
 /// decides how many entries are in flight. It reports to each follower whether its
 /// proposal was committed.
 ///
+/// While entries are kept short ([Backlogs]), the commands of light clients do not wait for the entry in flight, and go in
+/// entries of their own. They are then replicated while that entry is, and applied right after it.
+///
 /// Forwarded proposals are accepted in the order in which they were sent, or not at all
 /// ([ForwardOrder]).
 ///
@@ -26,6 +30,8 @@ import org.slf4j.LoggerFactory;
 /// Returned tasks must be run without the lock.
 final class EntryProposer {
     private static final Logger LOG = LoggerFactory.getLogger(EntryProposer.class);
+
+    private static final int LIGHT_ENTRIES_MAX = 4;
 
     private final ReentrantLock lock;
     private final Submitter submitter;
@@ -78,10 +84,8 @@ final class EntryProposer {
         if (inFlight.isEmpty()) {
             return 0;
         }
-        long spacing =
-                timing.entrySpacing(inFlight.size(), nowNanos - inFlight.getFirst().beganNanos());
-        long bytes = inFlight.stream().mapToLong(EntryInFlight::bytes).sum();
-        if (!Overlap.hasRoom(spacing, inFlight.size(), bytes)) {
+        long spacing = spacing(nowNanos);
+        if (spacing == Overlap.NEVER) {
             return Overlap.NEVER;
         }
         EntryInFlight newest = inFlight.getLast();
@@ -89,6 +93,32 @@ final class EntryProposer {
         return newest.message().appendTerm() < 0
                 ? Math.max(spacing, Overlap.SENDING_NANOS)
                 : Overlap.nanosToWait(spacing, newest.beganNanos(), nowNanos);
+    }
+
+    private long spacing(long nowNanos) {
+        if (inFlight(Clients.ALL) == 0 || isLightDue(nowNanos)) {
+            return 0;
+        }
+        long spacing =
+                timing.entrySpacing(inFlight.size(), nowNanos - inFlight.getFirst().beganNanos());
+        long bytes = inFlight.stream().mapToLong(EntryInFlight::bytes).sum();
+        return Overlap.hasRoom(spacing, inFlight.size(), bytes) ? spacing : Overlap.NEVER;
+    }
+
+    private boolean isLightDue(long nowNanos) {
+        CommandQueue waiting = proposals.waiting();
+        return waiting.backlogs().keepsEntriesShort(nowNanos)
+                && inFlight(Clients.ALL) > 0
+                && inFlight(Clients.LIGHT) < LIGHT_ENTRIES_MAX
+                && EntryInFlight.hasLight(forwarded, waiting, nowNanos);
+    }
+
+    private int inFlight(Clients clients) {
+        int count = 0;
+        for (EntryInFlight entry : inFlight) {
+            count += entry.clients() == clients ? 1 : 0;
+        }
+        return count;
     }
 
     private @Nullable EntryInFlight entryOf(CommandBatch batch) {
@@ -148,9 +178,12 @@ final class EntryProposer {
     /// @param second the time for the entry, or 0
     /// @return a task that submits the entry
     Runnable take(long term, long second, EntryPrelude prelude) {
-        boolean ownFirst = forwarded.hasPassed(passedBy);
+        long now = System.nanoTime();
+        Clients clients = isLightDue(now) ? Clients.LIGHT : Clients.ALL;
+        boolean ownFirst = clients == Clients.ALL && forwarded.hasPassed(passedBy);
         EntryInFlight entry =
-                EntryInFlight.take(forwarded, proposals, term, second, prelude, ownFirst);
+                EntryInFlight.take(
+                        forwarded, proposals, term, second, prelude, ownFirst, clients, now);
         if (ownFirst && entry.own() != null) {
             passedBy = forwarded.mark();
         }

@@ -41,6 +41,10 @@ public final class ForwardedQueue {
             return proposal.getSerializedSize();
         }
 
+        private boolean isLight() {
+            return proposal.getProtects() && proposal.getHeavyClientsCount() == 0;
+        }
+
         void answer(ForwardReply.Result result) {
             callback.accept(reply(result));
         }
@@ -104,13 +108,23 @@ public final class ForwardedQueue {
         return taken;
     }
 
+    /// Returns whether [#takeLightInto] would take a proposal.
+    boolean hasLight(long bytesMax) {
+        for (Numbered next : waiting) {
+            if (next.forwarded.isLight()) {
+                return next.forwarded.bytes() <= bytesMax;
+            }
+        }
+        return false;
+    }
+
     /// Moves the proposals of light clients into a batch, up to the first that exceeds the size limit.
     List<Forwarded> takeLightInto(CommandBatch.Builder batch, long bytesMax) {
         List<Forwarded> taken = new ArrayList<>();
         long bytes = 0;
         for (Iterator<Numbered> all = waiting.iterator(); all.hasNext(); ) {
             Forwarded next = all.next().forwarded;
-            if (next.proposal.getProtects() && next.proposal.getHeavyClientsCount() == 0) {
+            if (next.isLight()) {
                 bytes += next.bytes();
                 if (bytes > bytesMax) {
                     break;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.command.Proposal;
+import io.lattice.proto.peer.ForwardRequest;
 import io.lattice.raft.peer.FakePeers;
 import io.lattice.raft.write.CommandQueue.Clients;
 import io.lattice.raft.write.CommandQueue.Pending;
@@ -62,7 +63,15 @@ class ProposerFairnessTest {
 
     private List<String> nextEntry(boolean ownFirst) {
         CommandBatch batch =
-                EntryInFlight.take(forwarded, proposals, TERM, 0, (_, _) -> null, ownFirst)
+                EntryInFlight.take(
+                                forwarded,
+                                proposals,
+                                TERM,
+                                0,
+                                (_, _) -> null,
+                                ownFirst,
+                                Clients.ALL,
+                                now)
                         .message()
                         .batch();
         return batch.getProposalsList().stream()
@@ -114,6 +123,56 @@ class ProposerFairnessTest {
         forwarder.take("n2", TERM).run();
         assertThat(waiting.size()).isEqualTo(2);
         assertThat(forwarder.nanosUntilRoom(now)).isEqualTo(Overlap.NEVER);
+    }
+
+    @Test
+    void aLeaderGivesLightClientsAnEntryBesideTheOneOfAHeavyClient() {
+        ReentrantLock lock = new ReentrantLock();
+        FakeLeadershipView raft = new FakeLeadershipView();
+        FakeDivision division = new FakeDivision();
+        raft.leads(TERM);
+        EntryProposer entries =
+                new EntryProposer(
+                        lock,
+                        new Submitter(lock, new ProposalForwarderTest.NoWork()),
+                        raft,
+                        division,
+                        new FakeNotifier(),
+                        proposals,
+                        new BatchTiming(waiting.backlogs(), 0, 0));
+        waiting.backlogs().noteRequest(POLITE, now);
+        send(RUNAWAY, "large 1", LARGE_BYTES);
+        send(RUNAWAY, "large 2", LARGE_BYTES);
+        FakeDivision.Submitted large = append(entries, division);
+        assertThat(entries.nanosUntilRoom(now)).isEqualTo(Overlap.NEVER);
+
+        send(POLITE, "polite here", 10);
+        Proposal.Builder there =
+                Proposal.newBuilder()
+                        .addCommands(ProposerFixture.put("polite there", 10))
+                        .setProtects(true);
+        assertThat(
+                        entries.add(
+                                ForwardRequest.newBuilder()
+                                        .setTerm(TERM)
+                                        .setProposal(there)
+                                        .build(),
+                                _ -> {}))
+                .isTrue();
+
+        assertThat(append(entries, division).keys()).containsExactly("polite here", "polite there");
+        assertThat(entries.nanosUntilRoom(now)).isEqualTo(Overlap.NEVER);
+
+        entries.applied(large.batch());
+        assertThat(append(entries, division).keys()).containsExactly("large 2");
+    }
+
+    private FakeDivision.Submitted append(EntryProposer entries, FakeDivision division) {
+        assertThat(entries.nanosUntilRoom(now)).isZero();
+        entries.take(TERM, 0, (_, _) -> null).run();
+        FakeDivision.Submitted entry = division.next();
+        entry.beginAppend(TERM);
+        return entry;
     }
 
     @Test
