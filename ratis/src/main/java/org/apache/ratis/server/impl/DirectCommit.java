@@ -77,7 +77,8 @@ public final class DirectCommit {
     private static void announce(RaftServerImpl member, LeaderStateImpl leader) {
         RaftLogBase log = (RaftLogBase) member.getRaftLog();
         try {
-            LogEntryHeader entry = leader.isReady() ? ordinary(log, log.getFlushIndex(), leader) : null;
+            LogEntryHeader entry =
+                    leader.isReady() ? ordinary(log, log.getFlushIndex(), leader) : null;
             // Read after the entry, so that no configuration before the entry is missed.
             RaftConfigurationImpl voters = member.getRaftConf();
             if (entry == null
