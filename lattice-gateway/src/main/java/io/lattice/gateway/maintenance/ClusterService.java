@@ -241,7 +241,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     /// Makes a change once all previously acknowledged writes are applied, and responds with the
     /// resulting members.
     ///
-    /// @param possible checks whether that wait can succeed
+    /// @param possible checks meanwhile whether that wait can succeed, so that a cluster without a
+    ///     majority refuses soon
     private void change(
             Reply<?> reply,
             Supplier<CompletableFuture<Boolean>> possible,
@@ -251,19 +252,30 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             reply.fail(IN_MANIFEST);
             return;
         }
+        CompletableFuture<Boolean> may = possible.get();
+        CompletableFuture<Boolean> current = new CompletableFuture<>();
+        whenIs(may, false, () -> current.complete(false));
+        gate.awaitMembership(
+                () -> current.complete(true),
+                failure -> whenIs(may, true, () -> reply.fail(failure)));
         var _ =
-                possible.get()
-                        .thenAccept(may ->
-                                reply.guard(() -> {
-                                    if (!may) {
-                                        throw new RefusalException(Refusal.UNHEALTHY_CLUSTER);
-                                    }
-                                    gate.awaitMembership(
-                                            () ->
-                                                    reply.guard(() ->
-                                                            answer(reply, change.get(), answer)),
-                                            reply::fail);
-                                }));
+                current.thenAccept(isCurrent ->
+                        reply.guard(() -> {
+                            if (!isCurrent) {
+                                throw new RefusalException(Refusal.UNHEALTHY_CLUSTER);
+                            }
+                            answer(reply, change.get(), answer);
+                        }));
+    }
+
+    private static void whenIs(
+            CompletableFuture<Boolean> result, boolean expected, Runnable action) {
+        var _ =
+                result.thenAccept(actual -> {
+                    if (actual == expected) {
+                        action.run();
+                    }
+                });
     }
 
     private static void answer(
