@@ -125,6 +125,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 		"--steps drill --faults kill":             "operator excludes",
 		"--etcd --with operator":                  `unknown condition "operator"`,
 		"--adoption --with tls":                   "--adoption needs Lattice",
+		"--beside old --join voter":               "--beside excludes",
 		"--steps nap":                             `unknown step "nap"`,
 		"--except fog":                            `unknown fault "fog"`,
 		"--faults kill --except kill":             "both name the fault kill",

@@ -54,7 +54,7 @@ type settings struct {
 }
 
 // shaping are the options that a command has to repeat to play the same rounds.
-var shaping = []string{"etcd", "nodes", "faults", "except", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "status", "adoption"}
+var shaping = []string{"etcd", "nodes", "faults", "except", "with", "without", "abuses", "join", "kill-at", "kill-side", "patience", "steps", "upgrade-from", "beside", "status", "adoption"}
 
 func parse(arguments []string) (settings, error) {
 	var s settings
@@ -82,6 +82,7 @@ func parse(arguments []string) (settings, error) {
 	side := flags.String("kill-side", "", "the side that those kills hit: subject, peer or both; implies --with resizing")
 	steps := flags.String("steps", "", "procedures that the operator chooses from, separated by commas; implies --with operator")
 	flags.StringVar(&s.older, "upgrade-from", "", "bin/lattice of an older release, with which each cluster begins; implies --with operator")
+	beside := flags.String("beside", "", "bin/lattice of the previous release, which every other node runs until a fault upgrades it")
 	flags.BoolVar(&s.status, "status", false, "play each kind of fault in turn, and check that lattice status names it")
 	flags.BoolVar(&s.adoption, "adoption", false, "switch a tenant from an etcd in each round, with a fault at one of the steps")
 	if err := flags.Parse(arguments); err != nil {
@@ -96,6 +97,8 @@ func parse(arguments []string) (settings, error) {
 		return s, errors.New("--status needs Lattice and some faults, and excludes all conditions")
 	case s.adoption && (*etcd || s.status || *faults+*with+*without+*abuses+*join+*killAt+*side+*steps+s.older != ""):
 		return s, errors.New("--adoption needs Lattice, and excludes --faults and all conditions")
+	case *beside != "" && (*etcd || s.status || s.adoption):
+		return s, errors.New("--beside needs Lattice, and excludes --status and --adoption")
 	case s.rounds < 1:
 		return s, fmt.Errorf("--rounds is %d, and has to be 1 or more", s.rounds)
 	case s.patience < time.Second:
@@ -112,7 +115,7 @@ func parse(arguments []string) (settings, error) {
 	if s.dir, err = filepath.Abs(s.dir); err != nil {
 		return s, err
 	}
-	if s.server, err = newServer(*program, *etcd, words(*libraries), words(*newer)); err != nil {
+	if s.server, err = newServer(*program, *etcd, words(*libraries), words(*newer), *beside); err != nil {
 		return s, err
 	}
 	if err := errors.Join(s.setFaults(*faults, *except), s.setResizing(*join, *killAt, *side), s.setAbuses(*abuses), s.setSteps(*steps)); err != nil {
@@ -127,11 +130,17 @@ func parse(arguments []string) (settings, error) {
 	if err := s.setConditions(*with, *without); err != nil {
 		return s, err
 	}
+	if *beside != "" {
+		if slices.Contains(s.with, resizing) || slices.Contains(s.with, withOperator) {
+			return s, errors.New("--beside excludes the conditions resizing and operator")
+		}
+		s.without = append(s.without, resizing, withOperator)
+	}
 	_, err = drawConditions(s, s.seed)
 	return s, err
 }
 
-func newServer(program string, etcd bool, libraries, newer []string) (cluster.Server, error) {
+func newServer(program string, etcd bool, libraries, newer []string, previous string) (cluster.Server, error) {
 	path, err := filepath.Abs(program)
 	if err != nil || etcd {
 		return cluster.Etcd{Program: path}, err
@@ -142,7 +151,10 @@ func newServer(program string, etcd bool, libraries, newer []string) (cluster.Se
 	if newer, err = absolute(newer); err != nil {
 		return nil, err
 	}
-	return cluster.Lattice{Launcher: path, Libraries: libraries, Newer: strings.Join(newer, ":")}, nil
+	if previous != "" {
+		previous, err = filepath.Abs(previous)
+	}
+	return cluster.Lattice{Launcher: path, Libraries: libraries, Newer: strings.Join(newer, ":"), Previous: previous}, err
 }
 
 func (s *settings) setFaults(list, except string) error {

@@ -42,6 +42,8 @@ type Server interface {
 	Preloads() []string
 	// Upgrades tells whether there is a newer version.
 	Upgrades() bool
+	// Mixed tells whether every other node has the newer version from the start.
+	Mixed() bool
 	// Rejoins tells whether a member that has lost its disk comes back without more ado.
 	Rejoins() bool
 	// SharedStreams tells whether several watches may share a stream.
@@ -129,7 +131,8 @@ func (c *Cluster) populate() (err error) {
 			return err
 		}
 	}
-	for _, node := range c.Nodes {
+	for i, node := range c.Nodes {
+		node.newer = c.Server.Mixed() && i%2 == 0
 		if err := c.Server.Prepare(node, c); err != nil {
 			return err
 		}

@@ -63,5 +63,8 @@ func (e Etcd) Preloads() []string { return nil }
 // Upgrades is false: there is one version here.
 func (e Etcd) Upgrades() bool { return false }
 
+// Mixed is false for the same reason.
+func (e Etcd) Mixed() bool { return false }
+
 // Rejoins is false: it has to be removed and added.
 func (e Etcd) Rejoins() bool { return false }

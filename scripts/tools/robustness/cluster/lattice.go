@@ -18,6 +18,8 @@ type Lattice struct {
 	Libraries []string
 	// Newer is a folder with the classes by which the next version differs; empty if there is none.
 	Newer string
+	// Previous is the launcher of the previous release, or empty. Nodes then run it until they are upgraded to Launcher.
+	Previous string
 }
 
 // Name of the product.
@@ -148,7 +150,10 @@ func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []strin
 	if c.ManyProcessors {
 		options += " -XX:ActiveProcessorCount=64"
 	}
-	if node.newer {
+	launcher := l.Launcher
+	if l.Mixed() && !node.newer {
+		launcher = l.Previous
+	} else if !l.Mixed() && node.newer {
 		// A distribution reads only its own variable, and the plain JVM of the tests only Java's.
 		// A class cache would supply the original class.
 		newer := "-XX:AOTMode=off -Xbootclasspath/a:" + l.Newer
@@ -160,7 +165,7 @@ func (l Lattice) Command(node *Node, c *Cluster) (arguments, environment []strin
 		// Without certificates, the node cannot tell the rogue's 3,000 connections from those of the other clients.
 		environment = append(environment, "LATTICE_LISTENERS_GRPC_MAX_CONNECTIONS=4000")
 	}
-	return []string{l.Launcher, "start", "--config", l.config(node)}, environment
+	return []string{launcher, "start", "--config", l.config(node)}, environment
 }
 
 // SharedStreams is true, as for any etcd.
@@ -169,8 +174,11 @@ func (l Lattice) SharedStreams() bool { return true }
 // Preloads are the Libraries.
 func (l Lattice) Preloads() []string { return l.Libraries }
 
-// Upgrades is true if there are classes for it.
-func (l Lattice) Upgrades() bool { return l.Newer != "" }
+// Upgrades is true if there are classes for it, or a previous release.
+func (l Lattice) Upgrades() bool { return l.Newer != "" || l.Mixed() }
+
+// Mixed is true if there is a previous release.
+func (l Lattice) Mixed() bool { return l.Previous != "" }
 
 // Rejoins is true.
 func (l Lattice) Rejoins() bool { return true }
