@@ -62,6 +62,10 @@ class SickNodeTest {
     static final String PATIENT =
             "[raft]\nelection_timeout_min_ms = 1500\nelection_timeout_max_ms = 2500\n";
 
+    /// A node that is cut from the leader depends on one member, whose first relayed calls load many classes.
+    private static final String MORE_PATIENT =
+            "[raft]\nelection_timeout_min_ms = 3000\nelection_timeout_max_ms = 4000\n";
+
     private TestCluster cluster;
 
     @Test
@@ -93,7 +97,7 @@ class SickNodeTest {
         cluster =
                 CLUSTERS.start(
                         new TestCluster.Plan(
-                                new LatticeKind(PATIENT),
+                                new LatticeKind(MORE_PATIENT),
                                 3,
                                 CLUSTERS.directory("cut"),
                                 true,
@@ -201,7 +205,7 @@ class SickNodeTest {
 
         assertThat(
                         cluster.client(sick)
-                                .kv(10)
+                                .kv(30)
                                 .range(RangeRequest.newBuilder().setKey(held).build())
                                 .getHeader()
                                 .getRevision())
@@ -266,7 +270,7 @@ class SickNodeTest {
 
     private long put(int node, String key) {
         return cluster.client(node)
-                .kv(10)
+                .kv(30)
                 .put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build())
                 .getHeader()
                 .getRevision();
