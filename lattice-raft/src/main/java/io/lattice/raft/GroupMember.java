@@ -125,7 +125,7 @@ public final class GroupMember {
                 new RaftView(
                         host.identity().raftId(),
                         () -> host.identity().founders().isEmptied(group.id()));
-        this.distances = new Distances(view, host.members()::roundTripNanos);
+        this.distances = new Distances(view, host.members()::measureRoundTrip);
         this.leaked = new LeakedRequests(view, Watchdog.FORGOTTEN);
         PeerTls tls = host.settings().tls();
         long process = new SecureRandom().nextLong();

@@ -3,15 +3,11 @@ package io.lattice.it.disks;
 import com.google.protobuf.ByteString;
 import io.lattice.it.cluster.Await;
 import io.lattice.it.cluster.NodeClient;
-import io.lattice.it.cluster.NodeSpec;
 import io.lattice.it.cluster.TestCluster;
-import io.lattice.it.telemetry.Scrape;
 import io.lattice.proto.etcdserverpb.KVGrpc;
 import io.lattice.proto.etcdserverpb.StatusResponse;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.DoubleSummaryStatistics;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /// The scenarios that need other nodes.
@@ -41,13 +37,9 @@ final class NodeInGroup {
 
     /// The victim has led, and has entries that reached nobody. A new leader replaces them.
     static final class Conflict extends GroupScenario {
-        /// A leader has several entries in flight only if its followers are this far away.
+        /// A leader has several entries in flight only if its followers are this far away. Until it has
+        /// measured that, an attempt to append them fails.
         private static final Duration DISTANCE = Duration.ofMillis(3);
-
-        /// A leader knows that distance after this many heartbeats.
-        private static final int MEASURING_HEARTBEATS = 8;
-
-        private static final String HEARTBEATS = "ratis_log_appender_success_reply_count_heartbeat";
 
         /// The new leader's first entry and the following writes take the places of these entries.
         private static final int STRAY_ENTRIES = 5;
@@ -87,11 +79,6 @@ final class NodeInGroup {
             // Each term begins with an empty segment.
             makeLeader(PEER);
             makeLeader(VICTIM);
-            double enough = heartbeats().getMax() + MEASURING_HEARTBEATS;
-            Await.until(
-                    "it knows the distance",
-                    Duration.ofSeconds(10),
-                    () -> heartbeats().getMin() >= enough);
             if ((ownSegment && !Writes.ballast(victim.client(), 3))
                     || !writes.put(victim.client(), 10)) {
                 return false;
@@ -103,18 +90,6 @@ final class NodeInGroup {
                 appendStray(ownSegment && i == 0 ? SEGMENT_OPENER_BYTES : 0);
             }
             return ownSegment == segments.starts().getLast() > newest;
-        }
-
-        /// Counts the heartbeats to which each of the victim's followers has responded.
-        private DoubleSummaryStatistics heartbeats() {
-            NodeSpec node = victim.node();
-            return Scrape.of("http://%s:%d/metrics".formatted(node.host(), node.metricsPort()))
-                    .samples()
-                    .entrySet()
-                    .stream()
-                    .filter(sample -> sample.getKey().startsWith(HEARTBEATS + "{"))
-                    .mapToDouble(Map.Entry::getValue)
-                    .summaryStatistics();
         }
 
         private void appendStray(int bytes) {

@@ -52,8 +52,11 @@ final class PeerClient implements AutoCloseable {
     /// The maximum number of requests in flight. Further requests fail immediately.
     private static final int PENDING_MAX = 10_000;
 
-    /// The number of health reports over which the round-trip time is measured.
+    /// The number of requests over which the round-trip time is measured.
     private static final int ROUND_TRIPS = 8;
+
+    /// Longer than the time between two health reports, so that those need no pings beside them.
+    private static final long UNTIMED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(350);
 
     private static final PeerReply NOT_APPENDED =
             PeerReply.newBuilder()
@@ -80,6 +83,7 @@ final class PeerClient implements AutoCloseable {
     private long lastReplyNanos;
     private long lastPingNanos;
     private long lastOpenedNanos;
+    private volatile long lastTimedNanos;
     private boolean closed;
     private LinkState link = LinkState.CLOSED;
 
@@ -119,6 +123,7 @@ final class PeerClient implements AutoCloseable {
                 Math.max(SILENCE_MIN.toNanos(), SILENCE_TIMEOUTS * electionTimeoutMax.toNanos());
         this.clock = clock;
         this.lastOpenedNanos = clock.getAsLong() - PING_INTERVAL_NANOS;
+        this.lastTimedNanos = clock.getAsLong();
     }
 
     /// Sends a request, and passes the response or null to the callback.
@@ -148,9 +153,10 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    /// Measures a health report. Reports are exchanged regularly and one at a time, and their response waits for nothing.
+    /// Measures a health report or a ping, whose response waits for nothing.
     private Consumer<@Nullable PeerReply> timed(Consumer<@Nullable PeerReply> callback) {
         long sentNanos = clock.getAsLong();
+        lastTimedNanos = sentNanos;
         return reply -> {
             if (reply != null) {
                 roundTrip.add(clock.getAsLong() - sentNanos);
@@ -159,9 +165,19 @@ final class PeerClient implements AutoCloseable {
         };
     }
 
-    /// Returns the shortest recent round-trip time, or 0 if it is unknown or the link is down.
-    synchronized long roundTripNanos() {
-        return link == LinkState.OPEN ? roundTrip.get() : 0;
+    /// Returns the shortest recent round-trip time, or 0 if it is unknown or the link is down. Sends a ping
+    /// for later calls if no health report was sent lately.
+    long measureRoundTrip() {
+        if (clock.getAsLong() - lastTimedNanos >= UNTIMED_NANOS_MAX) {
+            send(ping(), timed(_ -> {}));
+        }
+        synchronized (this) {
+            return link == LinkState.OPEN ? roundTrip.get() : 0;
+        }
+    }
+
+    private static PeerRequest.Builder ping() {
+        return PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance());
     }
 
     /// Sends a request on the open stream, opening one if necessary. Returns false if the stream
@@ -223,10 +239,7 @@ final class PeerClient implements AutoCloseable {
                 silent = true;
             } else if (now - lastPingNanos >= PING_INTERVAL_NANOS) {
                 lastPingNanos = now;
-                sent =
-                        enqueue(
-                                PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()),
-                                new Caller(_ -> {}, /* forwards= */ false));
+                sent = enqueue(ping(), new Caller(_ -> {}, /* forwards= */ false));
             }
         }
         if (silent) {

@@ -104,10 +104,11 @@ public final class PeerClients implements PeerSender, AutoCloseable {
         return connection == null ? LinkState.CLOSED : connection.client().state();
     }
 
-    /// Returns the shortest recent round-trip time to a node, or 0 if it is unknown or the link is down.
-    public long roundTripNanos(String nodeId) {
-        Connection connection = connections.get(nodeId);
-        return connection == null ? 0 : connection.client().roundTripNanos();
+    /// Returns the shortest recent round-trip time to a node in nanoseconds, or 0 if it is unknown or the link is down. Regular
+    /// calls keep the measurement current.
+    public long measureRoundTrip(String nodeId) {
+        PeerClient client = client(nodeId);
+        return client == null ? 0 : client.measureRoundTrip();
     }
 
     private @Nullable PeerClient client(String nodeId) {
