@@ -64,7 +64,7 @@ class SickNodeTest {
 
     /// A node that is cut from the leader depends on one member, whose first relayed calls load many classes.
     private static final String MORE_PATIENT =
-            "[raft]\nelection_timeout_min_ms = 3000\nelection_timeout_max_ms = 4000\n";
+            "[raft]\nelection_timeout_min_ms = 2750\nelection_timeout_max_ms = 3500\n";
 
     private TestCluster cluster;
 
