@@ -15,7 +15,6 @@ import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.Distances;
-import io.lattice.raft.write.Overlap;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.LogPosition;
@@ -132,9 +131,9 @@ public final class GroupHandle implements GroupReplica {
         return view.leader() != null;
     }
 
-    /// Returns whether a request of this node spends much of its time in the network.
-    public boolean isDistant() {
-        return Overlap.isFar(distances.travelNanos());
+    /// Returns the least time that a request of this node spends in the network, or 0 if that is unknown.
+    public long travelNanos() {
+        return distances.travelNanos();
     }
 
     public ReadIndex readIndex() {

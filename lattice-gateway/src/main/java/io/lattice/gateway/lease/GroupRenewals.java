@@ -8,6 +8,7 @@ import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.write.Overlap;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.metrics.Count;
@@ -48,7 +49,7 @@ public final class GroupRenewals {
     /// How long a node waits for a response from the leader, which may have failed in the meantime.
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
 
-    /// How long a follower waits for its own proposal before it asks the leader.
+    /// How long a follower waits for its own proposal, beyond the round trip, before it asks the leader.
     private static final Duration PROPOSAL_LIMIT = Duration.ofMillis(200);
 
     /// The number of batches that go to the leader after one that had several renewals, or whose proposal was slow.
@@ -64,8 +65,8 @@ public final class GroupRenewals {
     interface Member {
         boolean leads();
 
-        /// Returns whether a round trip to the leader takes long enough to be worth saving.
-        boolean isDistant();
+        /// Returns the time of a round trip to the leader, or 0 if it is unknown.
+        long travelNanos();
 
         /// Proposes a command. The completion is called exactly once.
         void propose(Command command, Proposer.Completion completion);
@@ -206,7 +207,7 @@ public final class GroupRenewals {
         @Override
         public void send(LeaseRenew renew, Proposer.Completion completion) {
             gathered = renew.getIdsCount() > 1 ? GATHERED_BATCHES : Math.max(0, gathered - 1);
-            if (gathered == 0 && member.isDistant() && !member.leads()) {
+            if (gathered == 0 && Overlap.isFar(member.travelNanos()) && !member.leads()) {
                 propose(renew, completion);
             } else {
                 ask(renew, completion);
@@ -215,8 +216,9 @@ public final class GroupRenewals {
 
         private void propose(LeaseRenew renew, Proposer.Completion completion) {
             CompletableFuture<Outcome> applied = new CompletableFuture<>();
+            long limitNanos = PROPOSAL_LIMIT.toNanos() + member.travelNanos();
             var _ =
-                    applied.orTimeout(PROPOSAL_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                    applied.orTimeout(limitNanos, TimeUnit.NANOSECONDS)
                             .whenComplete((outcome, failure) -> {
                                 if (failure == null) {
                                     count(outcome);
@@ -295,8 +297,8 @@ public final class GroupRenewals {
         }
 
         @Override
-        public boolean isDistant() {
-            return group.isDistant();
+        public long travelNanos() {
+            return group.travelNanos();
         }
 
         @Override

@@ -42,8 +42,8 @@ class GroupRenewalsTest {
         }
 
         @Override
-        public boolean isDistant() {
-            return distant;
+        public long travelNanos() {
+            return roundTrip.toNanos();
         }
 
         @Override
@@ -91,11 +91,11 @@ class GroupRenewalsTest {
     private volatile @Nullable Node reachable = leader;
 
     private volatile boolean shortReplies;
-    private volatile boolean distant;
+    private volatile Duration roundTrip = Duration.ZERO;
 
     @Test
     void aDistantFollowerProposesALoneRenewalItself() throws Exception {
-        distant = true;
+        roundTrip = Duration.ofMillis(2);
         follower.renew(1);
 
         assertThat(follower.apply()).containsExactly(1L);
@@ -103,8 +103,18 @@ class GroupRenewalsTest {
     }
 
     @Test
+    void aVeryDistantFollowerWaitsForItsProposalToTravel() throws Exception {
+        roundTrip = TIMEOUT;
+        follower.renew(1);
+
+        assertThat(leader.proposed.poll(400, TimeUnit.MILLISECONDS)).isNull();
+        assertThat(follower.apply()).containsExactly(1L);
+        assertThat(follower.told()).isEqualTo("1:10");
+    }
+
+    @Test
     void aDistantFollowerThatAppliesNothingAsksTheLeader() throws Exception {
-        distant = true;
+        roundTrip = Duration.ofMillis(2);
         follower.renew(1);
 
         assertThat(leader.apply()).containsExactly(1L);
