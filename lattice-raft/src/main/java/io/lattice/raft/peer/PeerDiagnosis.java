@@ -79,7 +79,7 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
         Speaker speaker = plainSpeaker();
         return speaker == Speaker.UNKNOWN
                 ? Optional.of(
-                        "it seems to speak TLS, but this node dials it in plain text: give it a peer URL with https, and give this node peer certificates. If the address is a proxy, the member behind it may be down instead.")
+                        "it accepts connections, but does not respond in plain text. If the address is a proxy, the member behind it may be down. If the member speaks TLS, give it a peer URL with https, and give this node peer certificates.")
                 : describe(speaker);
     }
 
