@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -174,6 +175,8 @@ func snapshot(ctx context.Context, _ *cluster, m *member, timed timer) error {
 
 // addLearner names the ports of a further member, which is never started.
 func addLearner(ctx context.Context, c *cluster, m *member, timed timer) error {
+	// A member's id follows from its URL and the second, and etcd refuses the id of a removed member.
+	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	var added *clientv3.MemberAddResponse
 	err := timed(func() (err error) {
 		added, err = m.root.MemberAddAsLearner(ctx, []string{c.url(len(c.members), linkPort)})
