@@ -15,6 +15,7 @@ import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.Distances;
+import io.lattice.raft.write.Overlap;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.apply.LogPosition;
@@ -131,9 +132,11 @@ public final class GroupHandle implements GroupReplica {
         return view.leader() != null;
     }
 
-    /// Returns the least time that a request of this node spends in the network, or 0 if that is unknown.
+    /// Returns the least time that a request of this node spends in the network, or 0 if that is
+    /// negligible or unknown.
     public long travelNanos() {
-        return distances.travelNanos();
+        long nanos = distances.travelNanos();
+        return Overlap.isFar(nanos) ? nanos : 0;
     }
 
     public ReadIndex readIndex() {

@@ -8,7 +8,6 @@ import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.peer.LeaseRenewer;
-import io.lattice.raft.write.Overlap;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.raft.write.Proposer;
 import io.lattice.statemachine.metrics.Count;
@@ -65,7 +64,7 @@ public final class GroupRenewals {
     interface Member {
         boolean leads();
 
-        /// Returns the time of a round trip to the leader, or 0 if it is unknown.
+        /// Returns the time of a round trip to the leader, or 0 if it is not worth saving.
         long travelNanos();
 
         /// Proposes a command. The completion is called exactly once.
@@ -207,7 +206,7 @@ public final class GroupRenewals {
         @Override
         public void send(LeaseRenew renew, Proposer.Completion completion) {
             gathered = renew.getIdsCount() > 1 ? GATHERED_BATCHES : Math.max(0, gathered - 1);
-            if (gathered == 0 && Overlap.isFar(member.travelNanos()) && !member.leads()) {
+            if (gathered == 0 && member.travelNanos() > 0 && !member.leads()) {
                 propose(renew, completion);
             } else {
                 ask(renew, completion);
