@@ -23,8 +23,8 @@ type sighting struct {
 }
 
 // observe has two candidates lead in turn. Each waits until all observers have seen it lead, and then what it proclaims, before it
-// resigns: so every observer has to be told of every leader, in order. It goes on until the servers have another leader than at the
-// beginning, and for so many reigns more.
+// resigns: so every observer has to be told of every leader, in order. After half of its rounds, it goes on until the servers have
+// another leader, and for all of its rounds more.
 func observe(ctx context.Context, w worker) error {
 	var candidates [2]*concurrency.Session
 	for i := range candidates {
@@ -59,7 +59,7 @@ func observe(ctx context.Context, w worker) error {
 		if err := w.proclaimAndResign(ctx, current, seen[:], reign); err != nil {
 			return err
 		}
-		if firstTerm == 0 {
+		if reign <= max(1, w.rounds/2) {
 			firstTerm = term
 		}
 		if term > firstTerm {
