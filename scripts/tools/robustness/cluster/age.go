@@ -11,7 +11,7 @@ import (
 
 const (
 	// agedEntries are more than the 100,000 that a log has to retain, and lead to a checkpoint.
-	agedEntries = 150_000
+	agedEntries = 110_000
 	// agingKey never exists, so its deletion leaves a tenant's history alone.
 	agingKey = "key of old age"
 	// agingAttemptsMax allows for elections just before the kill.

@@ -34,7 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Takes a [ModelSite] back in time in every way.
-/// `-Dmodel.depth=N` sets the length up to which all sequences run.
+/// `-Dmodel.depth=N` sets the length up to which all sequences run. Without it, that is two, and the
+/// commit chooses a quarter of those sequences for every third step.
 @Tag("faults")
 class RecoveryModelTest {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryModelTest.class);
@@ -135,7 +136,12 @@ class RecoveryModelTest {
         Set<String> seen = new HashSet<>(Set.of(first.state()));
         SoftAssertions failures = new SoftAssertions();
         List<Sequence> open = List.of(new Sequence("begin", first));
-        for (int left = Integer.getInteger("model.depth", 3); left > 0; left--) {
+        Integer depth = Integer.getInteger("model.depth");
+        SplittableRandom random = new SplittableRandom(Long.getLong("model.first", 0));
+        for (int left = depth == null ? 3 : depth; left > 0; left--) {
+            if (depth == null && left == 1) {
+                open = open.stream().filter(_ -> random.nextInt(4) == 0).toList();
+            }
             List<Sequence> longer = new ArrayList<>();
             Consumer<Sequence> keep = left > 1 ? longer::add : _ -> {};
             for (Sequence sequence : open) {

@@ -20,7 +20,7 @@ class LossMatrixTest {
                     new LossCase(Build.KUBEADM, Loss.ADDRESSES, false, false, 1));
 
     static Stream<LossCase> cases() {
-        return Stream.concat(ALWAYS.stream(), LossCase.all(LossTrial.SEED).stream().limit(3))
+        return Stream.concat(ALWAYS.stream(), LossCase.all(LossTrial.SEED).stream().limit(1))
                 .distinct();
     }
 

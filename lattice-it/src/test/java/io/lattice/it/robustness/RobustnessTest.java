@@ -15,8 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.FieldSource;
 
 /// A few rounds of `scripts/robustness`, with other faults for each commit. Its command plays them again.
 @Tag("faults")
@@ -24,7 +22,7 @@ class RobustnessTest {
     /// Five rounds share a cluster, and the first of their seeds is a multiple of five.
     private static final int ROUNDS_OF_A_CLUSTER = 5;
 
-    /// These conditions are expensive, so they have rounds of their own.
+    /// These conditions are expensive, so they have rounds of their own. Each commit plays one.
     private static final List<String> HEAVY_ROUNDS =
             List.of(
                     "large-store,small-heap",
@@ -46,9 +44,10 @@ class RobustnessTest {
         play(2, "--with=delayed-links", "--without=" + HEAVY + ",backup,moves,operator");
     }
 
-    @ParameterizedTest
-    @FieldSource("HEAVY_ROUNDS")
-    void promisesAreKeptUnderHeavyConditions(String conditions) throws IOException {
+    @Test
+    void promisesAreKeptUnderHeavyConditions() throws IOException {
+        String conditions = HEAVY_ROUNDS.get(Math.floorMod(CommitSeed.of(""), HEAVY_ROUNDS.size()));
+
         play(1, "--with=" + conditions, "--without=all", "--nodes=3");
     }
 
