@@ -57,7 +57,8 @@ class PeerFuzzTest {
 
     private static boolean wantsReply(PeerRequest request) {
         return request.getRequestCase() != PeerRequest.RequestCase.REQUEST_NOT_SET
-                && !request.getTerm().hasCommitted();
+                && !request.getTerm().hasCommitted()
+                && !request.getTerm().hasAnnounced();
     }
 
     @SuppressWarnings("unchecked") // the one method that there is
