@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /// Takes a [ModelSite] back in time in every way.
 /// `-Dmodel.depth=N` sets the length up to which all sequences run. Without it, that is two, and the
-/// commit chooses a quarter of those sequences for every third step.
+/// seed chooses a quarter of those sequences to continue with a third step.
 @Tag("faults")
 class RecoveryModelTest {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryModelTest.class);
@@ -137,7 +137,7 @@ class RecoveryModelTest {
         SoftAssertions failures = new SoftAssertions();
         List<Sequence> open = List.of(new Sequence("begin", first));
         Integer depth = Integer.getInteger("model.depth");
-        SplittableRandom random = new SplittableRandom(Long.getLong("model.first", 0));
+        SplittableRandom random = new SplittableRandom(Seeds.single());
         for (int left = depth == null ? 3 : depth; left > 0; left--) {
             if (depth == null && left == 1) {
                 open = open.stream().filter(_ -> random.nextInt(4) == 0).toList();
