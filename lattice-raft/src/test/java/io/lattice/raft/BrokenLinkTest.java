@@ -137,6 +137,9 @@ class BrokenLinkTest {
         TestNode follower = nodes.get("n3");
         leader.put("key", "old");
         RaftView view = follower.handle().view();
+        // Announcements have a connection of their own, which cannot open without answers.
+        assertThat(leader.handle().peers().answering(List.of(view.raftId()), LIMIT.toNanos()).get())
+                .containsExactly(view.raftId());
 
         link.loseAnswers();
         follower.put("key", "new");
