@@ -68,6 +68,7 @@ class ArchitectureTest {
                     "GroupSettings",
                     "KnownMembersException",
                     "LeaseRenewer",
+                    "MemberCondition",
                     "NodeSettings",
                     "PeerSchemes",
                     "PeerTls",

@@ -5,10 +5,10 @@ import io.lattice.proto.command.Command;
 import io.lattice.proto.peer.Sickness;
 import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.leader.MemberConditions;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
 import io.lattice.raft.peer.PeerSchemes;
-import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.raft.ratis.MemberSet;
@@ -74,7 +74,6 @@ public final class GroupHandle implements GroupReplica {
 
     /// Creates the handle of one group.
     ///
-    /// @param peers sends requests to the group's members, addressed by Raft identity
     /// @param schemes decides which peers are dialled with TLS; null if this node has no peer
     ///     certificates
     GroupHandle(
@@ -84,7 +83,7 @@ public final class GroupHandle implements GroupReplica {
             LatticeStateMachine stateMachine,
             Leadership leadership,
             GroupHealth health,
-            PeerSender peers,
+            MemberConditions conditions,
             Distances distances,
             ApplyEvents events,
             @Nullable PeerSchemes schemes) {
@@ -96,7 +95,7 @@ public final class GroupHandle implements GroupReplica {
         this.stateMachine = stateMachine;
         this.leadership = leadership;
         this.health = health;
-        this.peers = new PeerQueries(view, peers, this::members);
+        this.peers = new PeerQueries(conditions, this::members);
         this.events = events;
         this.metrics = new RaftMetrics(view, events);
         proposer.stampBy(() -> has(FeatureLevel.BACKUPS) ? Instant.now().getEpochSecond() : 0);

@@ -12,6 +12,7 @@ import io.lattice.raft.leader.Leadership;
 import io.lattice.raft.leader.LeakedRequests;
 import io.lattice.raft.leader.LedGroup;
 import io.lattice.raft.leader.LocalNode;
+import io.lattice.raft.leader.MemberConditions;
 import io.lattice.raft.leader.Watchdog;
 import io.lattice.raft.log.StopMark;
 import io.lattice.raft.log.TermFile;
@@ -212,13 +213,14 @@ public final class GroupMember {
                         health,
                         stateMachine.repair()::isUnfitToLead,
                         electionTimeoutMax);
+        MemberConditions conditions = new MemberConditions(view, members, health::isDamaged);
         this.membership =
                 new Membership(
                         calls,
                         view,
                         readIndex,
                         leadership,
-                        members,
+                        conditions,
                         stateMachine::readyForNewcomer,
                         electionTimeoutMax);
         this.watchdog =
@@ -235,7 +237,7 @@ public final class GroupMember {
                         stateMachine,
                         leadership,
                         health,
-                        members,
+                        conditions,
                         distances,
                         applyEvents,
                         tls == null ? null : tls.schemes());

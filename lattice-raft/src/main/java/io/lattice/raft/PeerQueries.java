@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import com.google.common.collect.Maps;
 import io.lattice.proto.peer.HashReply;
 import io.lattice.proto.peer.HashRequest;
 import io.lattice.proto.peer.LeaveRequest;
@@ -8,8 +9,10 @@ import io.lattice.proto.peer.RenewReply;
 import io.lattice.proto.peer.RenewRequest;
 import io.lattice.proto.peer.TermRequest;
 import io.lattice.raft.GroupHandle.Member;
+import io.lattice.raft.leader.MemberConditions;
 import io.lattice.raft.peer.DataHasher;
 import io.lattice.raft.peer.LeaseRenewer;
+import io.lattice.raft.peer.MemberCondition;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerTraffic;
 import io.lattice.raft.ratis.RaftView;
@@ -17,9 +20,9 @@ import io.lattice.raft.write.Voters;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -29,12 +32,14 @@ import java.util.function.Supplier;
 public final class PeerQueries {
     private final RaftView view;
     private final PeerSender peers;
+    private final MemberConditions conditions;
     private final Supplier<List<Member>> members;
     private volatile int allowedLevel;
 
-    PeerQueries(RaftView view, PeerSender peers, Supplier<List<Member>> members) {
-        this.view = view;
-        this.peers = peers;
+    PeerQueries(MemberConditions conditions, Supplier<List<Member>> members) {
+        this.view = conditions.view();
+        this.peers = conditions.peers();
+        this.conditions = conditions;
         this.members = members;
     }
 
@@ -102,27 +107,15 @@ public final class PeerQueries {
     /// @return a future of the members that responded, including this node if it is in `raftIds`;
     ///     never fails
     public CompletableFuture<Set<String>> answering(Collection<String> raftIds, long timeoutNanos) {
-        Set<String> answered = ConcurrentHashMap.newKeySet();
-        List<CompletableFuture<Void>> all = new ArrayList<>();
-        for (String raftId : raftIds) {
-            if (raftId.equals(view.raftId())) {
-                answered.add(raftId);
-                continue;
-            }
-            CompletableFuture<Void> one = new CompletableFuture<>();
-            all.add(one);
-            peers.askWhetherRunning(
-                    raftId,
-                    runs -> {
-                        if (runs) {
-                            answered.add(raftId);
-                        }
-                        one.complete(null);
-                    });
-        }
-        return CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]))
-                .completeOnTimeout(null, timeoutNanos, TimeUnit.NANOSECONDS)
-                .thenApply(_ -> Set.copyOf(answered));
+        return conditions(raftIds, timeoutNanos)
+                .thenApply(all ->
+                        Set.copyOf(Maps.filterValues(all, MemberCondition::responds).keySet()));
+    }
+
+    /// Asks members for their conditions, as [MemberConditions#ask] does.
+    public CompletableFuture<Map<String, MemberCondition>> conditions(
+            Collection<String> raftIds, long timeoutNanos) {
+        return conditions.ask(raftIds, timeoutNanos);
     }
 
     /// Sets the feature level that this node confirms to [#ifAllAllow]. It is 0 until then.

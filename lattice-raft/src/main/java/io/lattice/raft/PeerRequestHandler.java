@@ -82,13 +82,11 @@ final class PeerRequestHandler implements PeerServer.Handler {
         if (!raftId.equals(view.raftId())) {
             return TermReply.getDefaultInstance();
         }
+        TermReply.Builder reply = TermReply.newBuilder().setDamaged(handle.health().isDamaged());
         if (!view.mayConfirm()) {
-            return TermReply.newBuilder().setWithheld(true).build();
+            return reply.setWithheld(true).build();
         }
-        return TermReply.newBuilder()
-                .setStored(Math.max(0, view.flushedIndex()))
-                .setTerm(view.term())
-                .build();
+        return reply.setStored(Math.max(0, view.flushedIndex())).setTerm(view.term()).build();
     }
 
     @Override

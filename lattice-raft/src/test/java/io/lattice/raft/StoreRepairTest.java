@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.member.Membership;
 import io.lattice.statemachine.raft.RepairStatus;
 import io.lattice.statemachine.raft.StoreRepair;
 import io.lattice.statemachine.storage.FileTrees;
@@ -317,6 +318,39 @@ class StoreRepairTest {
                 FileTime.from(Instant.now().minus(Duration.ofHours(25))));
         awaitRepaired(nodes.start(name));
         assertAllAreEqualAndIntact();
+    }
+
+    /// There are no health reports, so the leader has to ask.
+    @Test
+    void aLeaderThatIsToLeaveStaysUntilAnIntactVoterDoes() throws Exception {
+        TestNode former = othersThan(start(3)).getFirst();
+        nodes.stop(former);
+        StoreFiles.pretendRepaired(former.settings());
+        TestNode damaged = nodes.start(former.settings().nodeId());
+        flip(tableOf(database(damaged.settings()), "events"));
+        verify(damaged);
+        TestNode leader = nodes.awaitLeader();
+        TestNode intact =
+                othersThan(leader).stream().filter(node -> node != damaged).findAny().orElseThrow();
+        String leaving = leader.settings().nodeId();
+        String kept = damaged.settings().nodeId();
+        String other = intact.settings().nodeId();
+        intact.put("key", "second");
+
+        try (LogLines lines = LogLines.of(Membership.class)) {
+            leader.member().reconcile(List.of(kept), List.of(leaving, other), false);
+
+            assertThat(lines.countWith("handing leadership to " + kept)).isZero();
+        }
+        leader.put("key", "third");
+        assertThat(storedVoters(leader)).isEqualTo(3);
+
+        await().atMost(LIMIT)
+                .until(() -> {
+                    leader.member().reconcile(List.of(kept, other), List.of(leaving), false);
+                    return intact.leads();
+                });
+        nodes.assertNothingFatal();
     }
 
     @Test

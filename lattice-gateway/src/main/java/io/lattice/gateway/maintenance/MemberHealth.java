@@ -1,11 +1,14 @@
 package io.lattice.gateway.maintenance;
 
+import com.google.common.collect.Maps;
 import io.lattice.proto.command.ChangeMembers;
 import io.lattice.proto.command.ClusterMember;
+import io.lattice.raft.peer.MemberCondition;
 import io.lattice.statemachine.keyspace.AgreedMembers;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -15,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// have had the Raft group open for 5 s, and it probes the members.
 ///
 /// Only additions and removals are checked. If strict checking (etcd's `--strict-reconfig-check`)
-/// is disabled, every change is allowed.
+/// is disabled, only a removal that would leave no intact store is refused.
 final class MemberHealth {
     /// Timeout for a probe, which takes a member almost no work.
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -28,7 +31,7 @@ final class MemberHealth {
 
     /// Creates the check. Must be called when the group is opened.
     ///
-    /// @param strict false to treat every change as safe
+    /// @param strict false to skip the rules of etcd
     MemberHealth(MemberDirectory directory, boolean strict) {
         this.directory = directory;
         this.strict = strict;
@@ -44,9 +47,6 @@ final class MemberHealth {
     /// Completes with whether a change is safe, given the voters that currently respond. Never
     /// fails.
     CompletableFuture<Boolean> allows(AgreedMembers members, ChangeMembers change) {
-        if (!strict) {
-            return CompletableFuture.completedFuture(true);
-        }
         return switch (change.getChangeCase()) {
             case ADD -> allowsAdding(members);
             case REMOVE -> allowsRemoving(members, change.getRemove());
@@ -56,10 +56,11 @@ final class MemberHealth {
 
     private CompletableFuture<Boolean> allowsAdding(AgreedMembers members) {
         int voters = voters(members).size();
-        return voters == 1
+        return !strict || voters == 1
                 ? CompletableFuture.completedFuture(true)
-                : answering(members)
-                        .thenApply(all -> isOld() && all.size() >= (voters + 1) / 2 + 1);
+                : conditions(members)
+                        .thenApply(all ->
+                                isOld() && responding(all.values()) >= (voters + 1) / 2 + 1);
     }
 
     private CompletableFuture<Boolean> allowsRemoving(AgreedMembers members, long id) {
@@ -67,20 +68,34 @@ final class MemberHealth {
         if (removed.isEmpty() || removed.get().getLearner()) {
             return CompletableFuture.completedFuture(true);
         }
-        Optional<String> raftId = directory.raftIdOf(removed.get());
+        String raftId = directory.raftIdOf(removed.get()).orElse("");
         int others = voters(members).size() - 1;
-        return answering(members)
-                .thenApply(all ->
-                        // Removing a member that is already down does not reduce availability.
-                        raftId.filter(all::contains).isEmpty()
-                                || (isOld() && all.size() - 1 >= 1 + others / 2));
+        return conditions(members)
+                .thenApply(all -> {
+                    Collection<MemberCondition> staying =
+                            Maps.filterKeys(all, other -> !other.equals(raftId)).values();
+                    // Removing a member that is already down does not reduce availability.
+                    boolean keepsMajority =
+                            !all.getOrDefault(raftId, MemberCondition.SILENT).responds()
+                                    || (isOld() && responding(staying) >= 1 + others / 2);
+                    return (!strict || keepsMajority) && !leavesOnlyDamage(staying);
+                });
+    }
+
+    private static boolean leavesOnlyDamage(Collection<MemberCondition> staying) {
+        return staying.stream().anyMatch(MemberCondition::isDamaged)
+                && staying.stream().noneMatch(MemberCondition::canLead);
+    }
+
+    private static long responding(Collection<MemberCondition> conditions) {
+        return conditions.stream().filter(MemberCondition::responds).count();
     }
 
     private boolean isOld() {
         return System.nanoTime() - openedNanos >= AGE_NANOS;
     }
 
-    private CompletableFuture<Set<String>> answering(AgreedMembers members) {
+    private CompletableFuture<Map<String, MemberCondition>> conditions(AgreedMembers members) {
         List<String> raftIds =
                 voters(members).stream()
                         .map(directory::raftIdOf)
@@ -88,7 +103,7 @@ final class MemberHealth {
                         // A member that still fetches the data has no vote yet.
                         .filter(raftId -> directory.raft().view().isVoter(raftId))
                         .toList();
-        return directory.raft().peers().answering(raftIds, PATIENCE_NANOS);
+        return directory.raft().peers().conditions(raftIds, PATIENCE_NANOS);
     }
 
     private static List<ClusterMember> voters(AgreedMembers members) {

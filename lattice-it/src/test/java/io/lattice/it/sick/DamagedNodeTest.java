@@ -14,6 +14,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
+import io.lattice.proto.etcdserverpb.MemberRemoveRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import io.lattice.proto.etcdserverpb.RangeResponse;
@@ -161,13 +162,18 @@ class DamagedNodeTest {
     }
 
     @Test
-    void theAdviceForTwoVotersDependsOnWhetherTheDamagedOneRuns() throws IOException {
-        cluster = CLUSTERS.plain("two", new LatticeKind(WITHOUT_REPAIR), 2);
+    void ofTwoVotersTheIntactOneStaysAndTheAdviceDependsOnWhetherTheOtherRuns() throws IOException {
+        String unchecked = WITHOUT_REPAIR + "[admin]\nstrict_reconfig_check = false\n";
+        cluster = CLUSTERS.plain("two", new LatticeKind(unchecked), 2);
         cluster.makeLeader(1);
         int follower = 0;
         put(follower, "key");
         awaitNamed(follower, damage(follower));
         assertThat(status()).contains("remove it from the cluster before you stop it");
+        MemberRemoveRequest intact = MemberRemoveRequest.newBuilder().setID(memberId(1)).build();
+        assertThatThrownBy(() -> cluster.client(1).cluster(30).memberRemove(intact))
+                .hasMessage("UNAVAILABLE: etcdserver: unhealthy cluster");
+        put(1, "later");
 
         cluster.kill(follower);
 

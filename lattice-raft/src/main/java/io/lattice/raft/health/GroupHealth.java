@@ -150,9 +150,9 @@ public final class GroupHealth {
         return repair.wasRepairedRecently();
     }
 
-    /// Returns whether another voter has reported that its store is damaged.
-    boolean isDamaged(String raftId) {
-        return damagedPeers.containsKey(raftId);
+    /// Returns whether the store of this member, or by its last report that of another voter, is damaged.
+    public boolean isDamaged(String raftId) {
+        return raftId.equals(view.raftId()) ? isDamaged() : damagedPeers.containsKey(raftId);
     }
 
     /// Returns whether a majority of the voters runs, but none with an intact store can be elected.

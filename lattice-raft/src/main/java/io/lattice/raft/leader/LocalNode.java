@@ -85,6 +85,6 @@ public record LocalNode(
 
     @Override
     public void askWhetherRunning(String raftId, Consumer<Boolean> answer) {
-        peers.askWhetherRunning(raftId, answer);
+        peers.askForCondition(raftId, condition -> answer.accept(condition.responds()));
     }
 }

@@ -1,11 +1,14 @@
 package io.lattice.raft.member;
 
+import com.google.common.collect.Maps;
 import io.lattice.proto.peer.JoinReply;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.proto.peer.LeaveReply;
 import io.lattice.proto.peer.LeaveRequest;
 import io.lattice.raft.leader.Leadership;
+import io.lattice.raft.leader.MemberConditions;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.peer.MemberCondition;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.raft.ratis.MemberSet;
@@ -50,9 +53,13 @@ public final class Membership {
     /// writers.
     private static final long FAILED_NANOS = TimeUnit.SECONDS.toNanos(15);
 
+    /// How long a member that keeps up with the log may take to state its condition.
+    private static final long CONDITION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final RaftView view;
     private final ReadIndex readIndex;
     private final Leadership leadership;
+    private final MemberConditions conditions;
     private final MembershipChanges changes;
     private final Promotions promotions;
     private final Admissions admissions;
@@ -72,7 +79,7 @@ public final class Membership {
 
     /// Creates the membership manager of one group.
     ///
-    /// @param members reaches members and, through [#addressOf], nodes that ask to join
+    /// @param conditions reaches members and, through [#addressOf], nodes that ask to join
     /// @param preparation creates a checkpoint (an on-disk snapshot of the store), so that a
     ///     joining node need not replay a long log
     public Membership(
@@ -80,12 +87,14 @@ public final class Membership {
             RaftView view,
             ReadIndex readIndex,
             Leadership leadership,
-            PeerSender members,
+            MemberConditions conditions,
             Preparation preparation,
             Duration electionTimeoutMax) {
         this.view = view;
         this.readIndex = readIndex;
         this.leadership = leadership;
+        this.conditions = conditions;
+        PeerSender members = conditions.peers();
         this.changes = new MembershipChanges(calls, view);
         this.promotions = new Promotions(changes, leadership, members, electionTimeoutMax);
         this.admissions = new Admissions(changes, leadership, promotions, members, preparation);
@@ -137,7 +146,8 @@ public final class Membership {
     }
 
     /// Takes one step towards the desired members if this node leads. Missing members are not added
-    /// here, because they send join requests themselves.
+    /// here, because they send join requests themselves. No voter loses its vote unless one that stays has an intact
+    /// store. Finding that out may take a second.
     ///
     /// @param voters the node ids of the desired voters
     /// @param listeners the node ids of the desired listeners
@@ -170,8 +180,12 @@ public final class Membership {
             return;
         }
         Set<String> keepUp = leadership.keepUp();
-        if (!staying.contains(view.raftId()) && handOver(staying, keepUp)) {
-            return;
+        if (!staying.contains(view.raftId())) {
+            // A leader that stays is an intact voter itself.
+            Set<String> successors = ableToLead(staying.stream().filter(keepUp::contains).toList());
+            if (successors.isEmpty() || handOver(successors)) {
+                return;
+            }
         }
         long ready = staying.stream().filter(keepUp::contains).count();
         int enough =
@@ -185,6 +199,11 @@ public final class Membership {
                     .findFirst()
                     .ifPresent(voter -> retire(configuration, voter));
         }
+    }
+
+    private Set<String> ableToLead(List<String> voters) {
+        Map<String, MemberCondition> asked = conditions.ask(voters, CONDITION_NANOS).join();
+        return Maps.filterValues(asked, MemberCondition::canLead).keySet();
     }
 
     /// Makes a voter a listener. If its node has come back under another identity, the voter is removed instead, because
@@ -228,11 +247,10 @@ public final class Membership {
     /// Starts to transfer leadership to a voter that stays, and returns whether it did. This
     /// precedes any other step, because the voters that stay know better than this node which nodes
     /// may join.
-    private boolean handOver(List<String> staying, Set<String> keepUp) {
+    private boolean handOver(Set<String> successors) {
         long now = System.nanoTime();
         Long failed = failedNanos;
-        String successor =
-                leadership.successor(staying::contains).filter(keepUp::contains).orElse(null);
+        String successor = leadership.successor(successors::contains).orElse(null);
         if (successor == null || (failed != null && now - failed < FAILED_NANOS)) {
             return false;
         }

@@ -18,16 +18,12 @@ public interface PeerSender {
     ///     that has certainly not left this node may get `NOT_APPENDED` instead.
     void send(String nodeId, PeerRequest.Builder request, Consumer<@Nullable PeerReply> callback);
 
-    /// Asks whether a member runs. The callback runs once, on any thread.
-    default void askWhetherRunning(String raftId, Consumer<Boolean> callback) {
+    /// Asks a member for its condition. The callback runs once, on any thread.
+    default void askForCondition(String raftId, Consumer<MemberCondition> callback) {
         send(
                 raftId,
                 PeerRequest.newBuilder().setTerm(TermRequest.newBuilder().setRaftId(raftId)),
-                reply ->
-                        callback.accept(
-                                reply != null
-                                        && (reply.getTerm().getTerm() > 0
-                                                || reply.getTerm().getWithheld())));
+                reply -> callback.accept(MemberCondition.of(reply)));
     }
 
     /// Asks a node for its identity and the end of its log. The callback behaves as in [#send].
