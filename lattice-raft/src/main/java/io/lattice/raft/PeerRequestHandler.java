@@ -21,6 +21,7 @@ import io.lattice.raft.member.AgreedPlace;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.Membership;
 import io.lattice.raft.peer.PeerServer;
+import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.AllVotersAck;
 import io.lattice.raft.write.LocalDivision;
@@ -197,7 +198,7 @@ final class PeerRequestHandler implements PeerServer.Handler {
             LeaveRequest request, LeaveReply reply, Consumer<LeaveReply> callback) {
         AgreedMembers agreed = handle.agreedMembers();
         String raftId = request.getRaftId();
-        String nodeId = GroupHandle.Member.nodeOf(raftId);
+        MemberSet members = MemberSet.of(handle.view().configuration());
         withAddedAddress(
                 agreed,
                 request.getAddress(),
@@ -206,9 +207,8 @@ final class PeerRequestHandler implements PeerServer.Handler {
                                 reply.toBuilder()
                                         .setHistory(history.toBytes())
                                         .setRemoved(
-                                                !agreed.isEmpty()
-                                                        && agreed.placeOf(nodeId, raftId, address)
-                                                                .isEmpty())
+                                                AgreedPlace.isRemoved(
+                                                        agreed, members, raftId, address))
                                         .build()));
     }
 

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +50,21 @@ final class Machines implements AutoCloseable {
                                         Ports.free(),
                                         Ports.free(),
                                         directory.toAbsolutePath().resolve("n" + i)))
-                        .toList();
+                        .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    /// Gives a machine that has never started the name of another.
+    void nameAfter(int index, int former) {
+        NodeSpec node = node(index);
+        nodes.set(
+                index,
+                new NodeSpec(
+                        node(former).name(),
+                        node.host(),
+                        node.clientPort(),
+                        node.raftPort(),
+                        node.metricsPort(),
+                        node.directory()));
     }
 
     NodeSpec node(int index) {

@@ -180,6 +180,20 @@ class MembersTest {
         assertThat(lattice.process(1).logText()).contains("was removed from the cluster");
         lattice.awaitReady(0);
         assertThat(lattice.etcdctl(0).run("put", "k", "alone").exit()).isZero();
+        aMachineStaysRemovedWhenAnotherHasItsName();
+    }
+
+    private void aMachineStaysRemovedWhenAnotherHasItsName() {
+        lattice.nameAfter(2, 1);
+        add(0, 2, "--learner");
+        lattice.join(2, 0);
+        lattice.awaitStatus(2);
+        MemberList.awaitComplete(() -> lattice.etcdctl(0).run("member", "list"));
+
+        lattice.restart(1);
+
+        assertThat(lattice.process(1).awaitExit(Machines.LIMIT)).isEqualTo(1);
+        assertThat(lattice.process(1).logText()).doesNotContain("its former data is in");
     }
 
     private void refusesWhatEtcdRefuses() {

@@ -5,6 +5,7 @@ import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.peer.RaftId;
+import io.lattice.raft.ratis.MemberSet;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -54,6 +55,18 @@ public record AgreedPlace(JoinRequest request, GroupSettings group, String refus
                 request.toBuilder().setListener(member.getLearner()).build(),
                 group.withOnly(PeerAddress.of(nodeId, known), member.getLearner()),
                 "");
+    }
+
+    /// Returns whether an identity that is out of the Raft configuration has lost its place for good. That includes one whose
+    /// node id another machine has taken over.
+    ///
+    /// @param address the node's own address, or empty from a node that has the group open
+    public static boolean isRemoved(
+            AgreedMembers agreed, MemberSet members, String raftId, String address) {
+        String nodeId = RaftId.parse(raftId).node();
+        return !agreed.isEmpty()
+                && (agreed.placeOf(nodeId, raftId, address).isEmpty()
+                        || members.hasNodeElsewhere(nodeId, address));
     }
 
     /// Returns a node's address as it was spelled when a member was added for it. The spellings may

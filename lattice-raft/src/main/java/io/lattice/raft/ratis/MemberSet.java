@@ -52,6 +52,16 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
                 .collect(Collectors.toSet());
     }
 
+    /// Returns whether a node is a member, but not at an address.
+    public boolean hasNodeElsewhere(String nodeId, String address) {
+        List<String> addresses =
+                Stream.concat(voters.stream(), listeners.stream())
+                        .filter(peer -> nodeOf(peer).equals(nodeId))
+                        .map(RaftPeer::getAddress)
+                        .toList();
+        return !addresses.isEmpty() && addresses.stream().noneMatch(address::equalsIgnoreCase);
+    }
+
     public MemberSet without(RaftPeer peer) {
         return new MemberSet(
                 voters.stream().filter(p -> !p.getId().equals(peer.getId())).toList(),
@@ -64,7 +74,8 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
     /// is changed too. All members must have the same priority, or leadership would be transferred
     /// to the member with the highest.
     ///
-    /// @param addresses "host:port" by node id; a member that is not listed keeps its address
+    /// @param addresses "host:port" by node id; a member that is not listed keeps its address, and so does a voter that has a
+    ///     [#successor]
     public Optional<MemberSet> at(Map<String, String> addresses) {
         boolean moved =
                 Stream.concat(voters.stream(), listeners.stream())
@@ -78,8 +89,7 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
                 : Optional.empty();
     }
 
-    private static List<RaftPeer> at(
-            List<RaftPeer> members, Map<String, String> addresses, int priority) {
+    private List<RaftPeer> at(List<RaftPeer> members, Map<String, String> addresses, int priority) {
         return members.stream()
                 .map(p ->
                         RaftPeer.newBuilder(p)
@@ -89,8 +99,10 @@ public record MemberSet(List<RaftPeer> voters, List<RaftPeer> listeners) {
                 .toList();
     }
 
-    private static String addressOf(RaftPeer peer, Map<String, String> addresses) {
-        return addresses.getOrDefault(nodeOf(peer), peer.getAddress());
+    private String addressOf(RaftPeer peer, Map<String, String> addresses) {
+        return voters.contains(peer) && successor(peer).isPresent()
+                ? peer.getAddress()
+                : addresses.getOrDefault(nodeOf(peer), peer.getAddress());
     }
 
     /// Returns the priority that all members share.

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lattice.proto.command.ClusterMember;
 import io.lattice.proto.peer.JoinRequest;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
+import io.lattice.raft.ratis.MemberSet;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import java.util.List;
 import java.util.UUID;
+import org.apache.ratis.protocol.RaftPeer;
 import org.junit.jupiter.api.Test;
 
 class AgreedPlaceTest {
@@ -70,6 +72,17 @@ class AgreedPlaceTest {
 
         assertThat(place.refusal()).isEmpty();
         assertThat(place.group().peers()).containsExactly(new PeerAddress("n3", "host3", 2380));
+    }
+
+    @Test
+    void aFormerIdentityIsRemovedIfAnotherMachineHasItsName() {
+        RaftPeer latest = RaftPeer.newBuilder().setId("n3~5678").setAddress("host3:2380").build();
+        MemberSet members = new MemberSet(List.of(latest), List.of());
+
+        assertThat(AgreedPlace.isRemoved(AGREED, members, "n3~1234", "old:2380")).isTrue();
+        assertThat(AgreedPlace.isRemoved(AGREED, members, "n3~1234", "")).isTrue();
+        assertThat(AgreedPlace.isRemoved(AGREED, members, "n3~1234", "host3:2380")).isFalse();
+        assertThat(AgreedPlace.isRemoved(AGREED, members, "n1~1234", "")).isFalse();
     }
 
     @Test

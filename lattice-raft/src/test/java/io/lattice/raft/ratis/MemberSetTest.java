@@ -3,6 +3,7 @@ package io.lattice.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import org.apache.ratis.protocol.RaftPeer;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +24,19 @@ class MemberSetTest {
         assertThat(between.voters()).containsExactly(FIRST);
         assertThat(between.stepTowards(SUCCESSOR, false).voters())
                 .containsExactly(FIRST, SUCCESSOR);
+    }
+
+    @Test
+    void onlyTheLatestIdentityOfANodeGetsItsAddress() {
+        MemberSet both = BEFORE.stepTowards(SUCCESSOR, true);
+
+        MemberSet moved = both.at(Map.of("n2", "four:2380")).orElseThrow();
+
+        assertThat(moved.voters())
+                .extracting(RaftPeer::getAddress)
+                .containsExactly("one:2380", "two:2380");
+        assertThat(moved.listeners()).extracting(RaftPeer::getAddress).containsExactly("four:2380");
+        assertThat(moved.at(Map.of("n2", "four:2380"))).isEmpty();
     }
 
     @Test
