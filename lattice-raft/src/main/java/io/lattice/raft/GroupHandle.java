@@ -180,6 +180,11 @@ public final class GroupHandle implements GroupReplica {
         return stateMachine.repair().lastRepair();
     }
 
+    /// Deletes the damaged file that the latest repair has kept, if any.
+    public void deleteRepairSample() throws IOException {
+        stateMachine.repair().deleteSample();
+    }
+
     /// Returns the position of the last entry in this member's log, or else in its store.
     public LogPosition lastEntry() {
         TermIndex last = view.lastEntry();

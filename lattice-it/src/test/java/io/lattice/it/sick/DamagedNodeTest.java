@@ -79,21 +79,30 @@ class DamagedNodeTest {
     }
 
     @Test
-    void aStartSurvivesDamageInTheCatalog() throws IOException {
+    void aStartSurvivesDamageInTheCatalogAndKeepsNothingOfAnErasedTenant() throws IOException {
         String backup = "[backup]\nto = \"%s\"\n".formatted(CLUSTERS.directory("saved-catalog"));
         GrownCluster grown = GrownCluster.start(CLUSTERS, "catalog", 3, 3, SETTINGS + backup);
         cluster = grown.cluster();
         cluster.makeLeader(1);
         grown.createTenant("shop", "g1");
+        grown.createTenant("gone", "g1");
+        grown.put(0, "gone", "key", "secret");
         put(0, "key");
-        var _ = damage(0);
+        Path evidence = damage(0).getParent().resolveSibling("repaired");
         cluster.kill(0);
+        grown.lattice("tenant", "suspend", "gone").orThrow();
+        grown.lattice("tenant", "erase", "gone", "--yes").orThrow();
 
         cluster.startNode(0);
 
         awaitMetric(0, "lattice_store_repairs_total 1");
         cluster.awaitReady(0);
         grown.put(0, "shop", "key", "value");
+        Await.until(
+                "the damaged table is deleted",
+                LIMIT,
+                () -> List.of(evidence.toFile().list()).equals(List.of("finding.txt")),
+                cluster::logTails);
     }
 
     @Test

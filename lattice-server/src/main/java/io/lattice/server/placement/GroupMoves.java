@@ -18,16 +18,13 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.move.Erasure;
 import io.lattice.statemachine.move.MoveTurn;
-import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.RefusalException;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +35,7 @@ import org.slf4j.LoggerFactory;
 /// state and the manifest, so any later leader can continue it.
 ///
 /// The leader moves tenants away, erases what moves and erasures have left, and records the tenants
-/// of a restored store. Every member gives back the disk space of an erased keyspace.
+/// of a restored store. Every member gives back the disk space of an erased keyspace ([ErasedSpace]).
 ///
 /// [#poll] may be called by any thread. Each job has a thread, and further jobs wait for a later poll.
 public final class GroupMoves implements AutoCloseable {
@@ -53,18 +50,13 @@ public final class GroupMoves implements AutoCloseable {
     /// The pause after a job has failed, or has found that the manifest is outdated.
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
 
-    /// A keyspace that was erased before this process started is reclaimed if it takes more.
-    private static final long NEGLIGIBLE_BYTES = 64 << 10;
-
     private final Source source;
     private final ManifestSource manifests;
     private final Supplier<Tenants> tenants;
     private final Map<Integer, Thread> jobs = new ConcurrentHashMap<>();
-    private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
 
     // Guarded by this.
-    private final Map<Integer, Long> reclaimedSince = new HashMap<>();
-    private boolean polled;
+    private final ErasedSpace space;
     private boolean closed;
 
     /// The group that tenants leave, and what its jobs use.
@@ -90,6 +82,7 @@ public final class GroupMoves implements AutoCloseable {
 
     public GroupMoves(Source source, ManifestSource manifests, Supplier<Tenants> tenants) {
         this.source = source;
+        this.space = new ErasedSpace(source.group());
         this.manifests = manifests;
         this.tenants = tenants;
     }
@@ -102,15 +95,16 @@ public final class GroupMoves implements AutoCloseable {
         }
         boolean leads = group.view().isReadyLeader();
         try {
+            List<Keyspace> erased = new ArrayList<>();
             for (Keyspace keyspace : group.store().keyspaces().all()) {
                 if (keyspace.residence().getState() == Residence.State.GONE) {
-                    reclaim(keyspace);
+                    erased.add(keyspace);
                 }
                 if (leads) {
                     followResidence(keyspace.id(), keyspace.residence());
                 }
             }
-            polled = true;
+            space.follow(erased);
         } catch (StoreUnavailableException e) {
             LOG.debug("a snapshot is being installed", e);
             return;
@@ -241,29 +235,11 @@ public final class GroupMoves implements AutoCloseable {
         }
     }
 
-    private void reclaim(Keyspace gone) {
-        long since = gone.residence().getSince();
-        if (gone.residence().getLeftovers()
-                || Objects.equals(reclaimedSince.put(gone.id(), since), since)
-                || (!polled
-                        && source.group().store().keyspaceBytes(gone.id(), true)
-                                < NEGLIGIBLE_BYTES)) {
-            return;
-        }
-        reclaims.execute(() -> {
-            try {
-                source.group().reclaim(gone.id());
-            } catch (IOException | RuntimeException e) {
-                LOG.info("the space of keyspace {} is left to later compactions", gone.id(), e);
-            }
-        });
-    }
-
     /// Interrupts the jobs.
     @Override
     public synchronized void close() {
         closed = true;
         jobs.values().forEach(Thread::interrupt);
-        reclaims.shutdownNow();
+        space.close();
     }
 }

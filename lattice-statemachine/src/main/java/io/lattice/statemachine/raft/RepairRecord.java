@@ -28,6 +28,9 @@ final class RepairRecord {
     private final Path root;
     private volatile @Nullable Instant last;
 
+    /// Whether [#deleteSample] has anything to do.
+    private volatile boolean mayHaveSample = true;
+
     /// Creates the record of the store below a data directory.
     RepairRecord(Path root) {
         this.root = root;
@@ -93,6 +96,7 @@ final class RepairRecord {
     /// Records that the database has been replaced.
     synchronized void complete() {
         last = Instant.now();
+        mayHaveSample = true;
         try {
             FileTrees.delete(folder());
             FileTrees.moveOver(root.resolve(PENDING), folder());
@@ -103,12 +107,19 @@ final class RepairRecord {
         }
     }
 
-    /// Deletes the damaged file, which may hold data that clients have deleted since.
-    synchronized void deleteSample() throws IOException {
+    /// Deletes the damaged file, which may hold data that clients have deleted since. Repeating it costs nothing.
+    void deleteSample() throws IOException {
+        if (mayHaveSample) {
+            deleteAllButFinding();
+        }
+    }
+
+    private synchronized void deleteAllButFinding() throws IOException {
         for (Path file : FileTrees.list(folder())) {
             if (!file.endsWith(FINDING)) {
                 FileTrees.delete(file);
             }
         }
+        mayHaveSample = false;
     }
 }

@@ -143,6 +143,11 @@ public final class StoreRepair {
         return Optional.ofNullable(record.last());
     }
 
+    /// Deletes the damaged file that the latest repair has kept, if any.
+    public void deleteSample() throws IOException {
+        record.deleteSample();
+    }
+
     /// Returns whether this member has repaired its store within the last day.
     public boolean wasRepairedRecently() {
         return record.isRecentAt(Instant.now());
