@@ -59,8 +59,8 @@ final class MemberHealth {
         return !strict || voters == 1
                 ? CompletableFuture.completedFuture(true)
                 : conditions(members)
-                        .thenApply(all ->
-                                isOld() && responding(all.values()) >= (voters + 1) / 2 + 1);
+                        .thenApply(
+                                all -> isOld() && responding(all.values()) >= (voters + 1) / 2 + 1);
     }
 
     private CompletableFuture<Boolean> allowsRemoving(AgreedMembers members, long id) {
