@@ -6,9 +6,7 @@ import io.lattice.proto.store.Adoption;
 import io.lattice.raft.GroupHandle;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.statemachine.keyspace.Keyspace;
-import io.lattice.statemachine.raft.OnDemandThread;
 import io.lattice.statemachine.txn.RefusalException;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,14 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Runs the work that the adoptions in one Raft group need. Every member keeps a link to etcd. The leader follows etcd
-/// or deletes a cancelled copy. Every member then gives back that copy's disk space. Thread-safe.
+/// or deletes a cancelled copy. Thread-safe.
 public final class GroupAdoptions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAdoptions.class);
 
@@ -34,12 +31,10 @@ public final class GroupAdoptions implements AutoCloseable {
     private final Supplier<List<Tenant>> tenants;
     private final AdoptionResources resources;
     private final IntPredicate overQuota;
-    private final ExecutorService reclaims = OnDemandThread.named("lattice-reclaim");
 
     // Guarded by this.
     private final Map<Work, Thread> jobs = new HashMap<>();
     private final Map<Long, SourceLink> links = new HashMap<>();
-    private Set<Work> seen = Set.of();
     private boolean closed;
 
     private record Work(AdoptedTenant tenant, boolean cancelled) {}
@@ -75,13 +70,6 @@ public final class GroupAdoptions implements AutoCloseable {
             }
         }
         closeLinksExcept(present);
-        seen.stream()
-                .map(Work::tenant)
-                .filter(tenant ->
-                        present.stream().noneMatch(work -> work.tenant().id() == tenant.id()))
-                .filter(tenant -> tenant.state().isUnused())
-                .forEach(this::reclaim);
-        seen = present;
         Set<Work> due = !present.isEmpty() && group.view().isReadyLeader() ? present : Set.of();
         jobs.values().removeIf(thread -> !thread.isAlive());
         jobs.forEach((work, thread) -> {
@@ -134,22 +122,11 @@ public final class GroupAdoptions implements AutoCloseable {
         }
     }
 
-    private void reclaim(AdoptedTenant tenant) {
-        reclaims.execute(() -> {
-            try {
-                group.reclaim(tenant.keyspace());
-            } catch (IOException | RuntimeException e) {
-                LOG.info("the space of tenant {} is left to later compactions", tenant.name(), e);
-            }
-        });
-    }
-
     /// Interrupts the jobs, and closes the links.
     @Override
     public synchronized void close() {
         closed = true;
         jobs.values().forEach(Thread::interrupt);
         closeLinksExcept(Set.of());
-        reclaims.shutdownNow();
     }
 }

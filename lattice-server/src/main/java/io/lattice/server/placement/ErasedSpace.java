@@ -1,5 +1,6 @@
 package io.lattice.server.placement;
 
+import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.raft.OnDemandThread;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,15 +38,23 @@ final class ErasedSpace implements AutoCloseable {
         this.repaired = group.lastRepair();
     }
 
+    /// Returns whether a keyspace has left the group, or its adoption was cancelled.
+    static boolean isErased(Keyspace keyspace) {
+        return keyspace.residence().getState() == Residence.State.GONE || keyspace.isClosedCopy();
+    }
+
     /// Starts the work that is due. Must be called periodically.
     ///
-    /// @param erased all keyspaces that have left the group
+    /// @param erased all keyspaces that are [erased][#isErased]
     void follow(List<Keyspace> erased) {
         Optional<Instant> latest = group.lastRepair();
         if (!latest.equals(repaired) && !group.health().isDamaged()) {
             repaired = latest;
             reclaimedSince.clear();
         }
+        reclaimedSince
+                .keySet()
+                .retainAll(erased.stream().map(Keyspace::id).collect(Collectors.toSet()));
         if (!erased.isEmpty()) {
             deleteRepairSample();
         }

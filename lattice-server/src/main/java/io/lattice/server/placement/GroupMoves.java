@@ -97,7 +97,7 @@ public final class GroupMoves implements AutoCloseable {
         try {
             List<Keyspace> erased = new ArrayList<>();
             for (Keyspace keyspace : group.store().keyspaces().all()) {
-                if (keyspace.residence().getState() == Residence.State.GONE) {
+                if (ErasedSpace.isErased(keyspace)) {
                     erased.add(keyspace);
                 }
                 if (leads) {
