@@ -28,6 +28,7 @@ import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.RepairStatus;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
@@ -173,6 +174,11 @@ public final class GroupHandle implements GroupReplica {
                     .ifPresent(found -> damaged.put(member.nodeId(), found.getRepair()));
         }
         return damaged;
+    }
+
+    /// Returns the damage of this member's store and the progress of its repair, or null if no damage is known.
+    public @Nullable RepairStatus repairStatus() {
+        return stateMachine.repair().status();
     }
 
     /// Returns when this member last repaired its store.
@@ -347,6 +353,11 @@ public final class GroupHandle implements GroupReplica {
                                 .map(p ->
                                         new Member(p.getId().toString(), p.getAddress(), listener)))
                 .toList();
+    }
+
+    /// Returns the number of votes, including the former ones of nodes that are refetching the data.
+    public int voterCount() {
+        return view.voters().all().size();
     }
 
     /// Returns the [#members] as operators see them. A node that is refetching the data is listed under its new identity,

@@ -58,6 +58,7 @@ public final class ClusterSurvey {
                 .sorted(Comparator.comparing(group -> !group.getConfirmed()))
                 .forEach(group -> groups.putIfAbsent(group.getName(), group));
         groups.values().forEach(this::addRoles);
+        groups.values().forEach(this::addDamage);
         nodes.values().forEach(view::addNodes);
         view.addAllGroups(groups.values()).addAllTenants(ordered(view.getTenant()));
         List<Finding> findings = Findings.of(view, answers);
@@ -157,6 +158,18 @@ public final class ClusterSurvey {
                                             || (leads && other.getRevision() == one.getRevision())
                                     ? other
                                     : one);
+        }
+    }
+
+    /// A member may say that it is damaged before any health report does, or without one.
+    private void addDamage(GroupReport group) {
+        for (MemberReport member : group.getMembersList()) {
+            NodeView.Builder node = node(member.getNode());
+            if (member.getDamaged() && !node.getSicknessCause().equals("damaged")) {
+                node.setSicknessCause("damaged")
+                        .setSickness("it says so in group " + group.getName())
+                        .setRepair("unknown");
+            }
         }
     }
 

@@ -21,8 +21,10 @@ record DamageFindings(FindingList findings) {
                     case "repairing" ->
                             down
                                     ? "Start it again, and it continues its repair."
-                                    : "Wait for the repair, which needs a leader with an intact store. If no voter has one, save the keys that can still be read, and restore a backup."
+                                    : "Wait for the repair, which needs an intact checkpoint of its own or a leader with an intact store. If there is neither, save the keys that can still be read, and restore a backup."
                                             + RUNBOOK;
+                    case "unknown" ->
+                            "Its log names the file, and says whether it repairs itself." + RUNBOOK;
                     case "failing" ->
                             "Fix the cause of the failed repair. The node then tries again automatically."
                                     + RUNBOOK;

@@ -3,6 +3,7 @@ package io.lattice.cli.resize;
 import io.grpc.Status;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.client.EtcdException;
+import io.lattice.cli.inspect.Nodes;
 import io.lattice.proto.etcdserverpb.Member;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 public final class Resize implements AutoCloseable {
     private static final long PAUSE_MS = 500;
 
+    private final ClusterAddress address;
     private final MemberCalls calls;
     private final List<URI> wanted;
     private final Duration timeout;
@@ -48,6 +50,7 @@ public final class Resize implements AutoCloseable {
     /// @param out receives the progress
     public Resize(ClusterAddress address, List<URI> wanted, Duration timeout, PrintWriter out)
             throws IOException {
+        this.address = address;
         this.calls = new MemberCalls(address);
         this.wanted = List.copyOf(wanted);
         this.timeout = timeout;
@@ -77,7 +80,9 @@ public final class Resize implements AutoCloseable {
     /// @param size how many of the wanted members, from the first on, the cluster has so far
     /// @throws IOException at the timeout
     public void awaitSafeRestart(int size) throws IOException, InterruptedException {
-        repeat(new RestartCheck(calls, wanted.subList(0, size))::obstacle);
+        try (Nodes nodes = new Nodes(address)) {
+            repeat(new RestartCheck(calls, nodes, wanted.subList(0, size))::obstacle);
+        }
     }
 
     private Optional<String> addOne(List<Member> members) throws IOException {
@@ -187,7 +192,7 @@ public final class Resize implements AutoCloseable {
         return wanted.stream().anyMatch(url -> isAt(member, url));
     }
 
-    private static boolean isAt(Member member, URI url) {
+    static boolean isAt(Member member, URI url) {
         return member.getPeerURLsList().stream()
                 .map(listed -> listed.substring(listed.indexOf("://") + "://".length()))
                 .anyMatch(url.getRawAuthority()::equalsIgnoreCase);

@@ -50,6 +50,7 @@ public final class TenantCommands {
                         new NodeParent(),
                         new NodeAddCommand(environment),
                         new NodeListCommand(environment),
+                        new NodeOkToStopCommand(environment),
                         new NodeRemoveCommand(environment)),
                 Subcommand.of(
                         new GroupParent(),
@@ -84,7 +85,7 @@ public final class TenantCommands {
 
     @Command(
             name = "node",
-            description = "Add, list and remove nodes.",
+            description = "Add, list and remove nodes, or check that one can be stopped.",
             synopsisSubcommandLabel = "COMMAND")
     private static final class NodeParent extends ParentCommand {}
 

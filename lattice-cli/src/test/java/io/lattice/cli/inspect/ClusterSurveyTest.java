@@ -40,26 +40,24 @@ final class ClusterSurveyTest {
 
     /// Returns the view of a cluster whose first node reports something else than the others.
     private static ClusterView view(Consumer<NodeReport.Builder> change) {
+        return new ClusterSurvey(answers(change)).view();
+    }
+
+    private static List<Nodes.Answer<NodeReport>> answers(Consumer<NodeReport.Builder> change) {
         NodeReport.Builder first = report("n1");
         change.accept(first);
-        return new ClusterSurvey(
-                        Stream.of(first, report("n2"), report("n3"))
-                                .map(report ->
-                                        new Nodes.Answer<>(
-                                                new Nodes.Route(
-                                                        URI.create(
-                                                                "http://"
-                                                                        + report.getNode()
-                                                                        + ":2379"),
-                                                        ""),
-                                                true,
-                                                report.getNode(),
-                                                report.build(),
-                                                null,
-                                                0,
-                                                100))
-                                .toList())
-                .view();
+        return Stream.of(first, report("n2"), report("n3"))
+                .map(report ->
+                        new Nodes.Answer<>(
+                                new Nodes.Route(
+                                        URI.create("http://" + report.getNode() + ":2379"), ""),
+                                true,
+                                report.getNode(),
+                                report.build(),
+                                null,
+                                0,
+                                100))
+                .toList();
     }
 
     private static void assertProblem(Consumer<NodeReport.Builder> change, String words) {
@@ -81,6 +79,42 @@ final class ClusterSurveyTest {
         assertWarning(
                 report -> report.getGroupsBuilder(0).getMembersBuilder(2).setResponds(false),
                 "n1 gets no response from n3");
+    }
+
+    private static List<String> obstaclesOfN2(Consumer<GroupReport.Builder> change) {
+        return new StopCheck(answers(report -> change.accept(report.getGroupsBuilder(0))))
+                .obstacles("n2");
+    }
+
+    @Test
+    void aNodeMayStopOnlyIfAMajorityOfAllVotesIsHealthy() {
+        assertThat(obstaclesOfN2(_ -> {})).isEmpty();
+        assertThat(obstaclesOfN2(group -> group.getMembersBuilder(1).setDamaged(true))).isEmpty();
+        assertThat(obstaclesOfN2(group -> group.getMembersBuilder(2).setDamaged(true)))
+                .containsExactly(
+                        "Group g1 needs 2 of its 3 voters, and would keep only 1: n3 has a damaged store.");
+        assertThat(obstaclesOfN2(group -> group.getMembersBuilder(2).setWithheld(true))).hasSize(1);
+        assertThat(obstaclesOfN2(group -> group.setConfirmed(false)))
+                .singleElement()
+                .asString()
+                .endsWith("n1 has not caught up.");
+        // A fourth node has lost its disk, and its former vote still counts.
+        assertThat(
+                        obstaclesOfN2(group ->
+                                group.setVoters(4)
+                                        .addMembersBuilder()
+                                        .setNode("n4")
+                                        .setResponds(true)
+                                        .setListener(true)))
+                .containsExactly(
+                        "Group g1 needs 3 of its 4 voters, and would keep only 2: n4 has no vote at present.");
+    }
+
+    @Test
+    void aMemberThatSaysItIsDamagedIsAProblemWithoutAHealthReport() {
+        assertProblem(
+                report -> report.getGroupsBuilder(0).getMembersBuilder(2).setDamaged(true),
+                "Node n3 has a damaged store");
     }
 
     @Test

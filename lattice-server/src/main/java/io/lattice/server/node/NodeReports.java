@@ -26,6 +26,7 @@ import io.lattice.proto.peer.Sickness;
 import io.lattice.proto.store.Residence;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.health.GroupHealth;
+import io.lattice.raft.peer.MemberCondition;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.HostedTenant;
 import io.lattice.server.adoption.AdoptionVerdict;
@@ -248,12 +249,12 @@ final class NodeReports implements ViewExchange.Source {
 
     /// The questions about one group that are in flight.
     ///
-    /// @param responding the Raft identities of the members that respond
+    /// @param conditions by the members' Raft identities
     /// @param confirmed whether a majority confirms the leader
     private record Probe(
             HostedGroup group,
             List<GroupHandle.Member> members,
-            Future<Set<String>> responding,
+            Future<Map<String, MemberCondition>> conditions,
             Future<Boolean> confirmed) {
         static Probe start(HostedGroup group) {
             GroupHandle raft = group.raft();
@@ -268,7 +269,7 @@ final class NodeReports implements ViewExchange.Source {
                     group,
                     members,
                     raft.peers()
-                            .answering(
+                            .conditions(
                                     members.stream().map(GroupHandle.Member::raftId).toList(),
                                     PROBE_TIMEOUT.toNanos()),
                     confirmed);
@@ -277,14 +278,16 @@ final class NodeReports implements ViewExchange.Source {
 
     private GroupReport group(Probe probe) throws InterruptedException {
         Deadline deadline = Blocking.deadline(LOCAL_TIMEOUT);
-        Set<String> responding = Blocking.await(probe.responding(), deadline);
+        Map<String, MemberCondition> conditions = Blocking.await(probe.conditions(), deadline);
         GroupReport.Builder report =
                 GroupReport.newBuilder().setConfirmed(Blocking.await(probe.confirmed(), deadline));
         GroupHandle raft = probe.group().raft();
         String leader = raft.view().leader();
         Map<String, PublishMember> published = published(raft);
         for (GroupHandle.Member member : probe.members()) {
-            boolean responds = responding.contains(member.raftId());
+            MemberCondition condition =
+                    conditions.getOrDefault(member.raftId(), MemberCondition.SILENT);
+            boolean responds = condition.responds();
             MemberReport.Builder listed =
                     report.addMembersBuilder()
                             .setNode(member.nodeId())
@@ -296,6 +299,8 @@ final class NodeReports implements ViewExchange.Source {
                                             .getClientUrlsList())
                             .setListener(member.listener())
                             .setResponds(responds)
+                            .setWithheld(responds && !condition.votes())
+                            .setDamaged(condition.isDamaged())
                             .setSilentSeconds(
                                     responds ? 0 : observer.silence(member.raftId()).toSeconds());
             raft.health()
@@ -325,6 +330,7 @@ final class NodeReports implements ViewExchange.Source {
         return report.setName(probe.group().name())
                 .addAllUnstartedMembers(unstartedMembers(raft.agreedMembers(), probe.members()))
                 .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
+                .setVoters(raft.voterCount())
                 .setTerm(raft.view().term())
                 .setFeatureLevel(raft.featureLevel())
                 .setAppliedIndex(raft.view().appliedIndex())
