@@ -78,6 +78,8 @@ class ArchitectureTest {
                     "RaftView",
                     "RatisSettings",
                     "ReadIndex",
+                    "Rejoin",
+                    "SetAsideFiles",
                     "StoppedMember",
                     "WriteSettings");
 

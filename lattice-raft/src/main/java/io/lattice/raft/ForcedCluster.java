@@ -37,6 +37,7 @@ public final class ForcedCluster {
     /// @param groups all groups that this node belongs to
     /// @param bumps returns the amount by which to raise a keyspace's revision
     /// @param repeated whether the option may have been left over from the last start
+    /// @param salvages whether to accept a log that is damaged or gone
     /// @return the names of the forced groups
     /// @throws IOException if a directory can't be used
     public static List<String> make(
@@ -44,6 +45,7 @@ public final class ForcedCluster {
             List<GroupSettings> groups,
             IntToLongFunction bumps,
             boolean repeated,
+            boolean salvages,
             Inspection inspection,
             Preparation preparation)
             throws IOException, InterruptedException {
@@ -51,7 +53,8 @@ public final class ForcedCluster {
                         settings.node(),
                         groups,
                         settings.tls(),
-                        settings.ratis().electionTimeoutMax())
+                        settings.ratis().electionTimeoutMax(),
+                        salvages)
                 .make(
                         StoreOptions.defaults(),
                         bumps,

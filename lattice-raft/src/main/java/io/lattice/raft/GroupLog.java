@@ -6,6 +6,7 @@ import io.lattice.raft.leader.VoterNode;
 import io.lattice.raft.log.DelayedSync;
 import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.log.LogRepair;
+import io.lattice.raft.log.LogWatch;
 import io.lattice.raft.log.OpenedLog;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.log.SyncedFolder;
@@ -20,6 +21,7 @@ import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogExtent;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ final class GroupLog {
     private final OpenedLog opened;
     private final boolean present;
     private final KnownIndex known;
+    private final LogWatch watch;
     private final DelayedSync syncs;
     private final VoterNode voter;
     private final RecoveringVoter recovery;
@@ -70,11 +73,14 @@ final class GroupLog {
         CommittedConfiguration configuration = new CommittedConfiguration(folders.log());
         configuration.verify();
         configuration.takeReceived(store);
-        this.found = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store));
+        long covered = LatticeStateMachine.checkpointIndex(store);
+        this.found = LogRepair.run(folders.log(), covered);
+        folders.requireMembers(found, covered);
         LogRepair.closeOpenSegment(folders.log(), found);
         this.opened = new OpenedLog(folders.log(), found);
         this.present = folders.hasLog();
         this.known = new KnownIndex(folders.log());
+        this.watch = new LogWatch(folders.log());
         UnsyncedMark mark = UnsyncedMark.open(folders.log(), settings.boot());
         this.syncs =
                 new DelayedSync(
@@ -125,18 +131,47 @@ final class GroupLog {
     }
 
     /// Runs the log's periodic work. The Raft ticker calls this while the group is open.
-    ///
-    /// @param applied the index of the last entry that this node has applied
-    void tick(long nowNanos, long applied) {
+    void tick(long nowNanos, LatticeStateMachine state) {
+        long applied = state.getLastAppliedTermIndex().getIndex();
         known.advance(nowNanos, syncs.onDisk(applied));
+        watch.tick(
+                nowNanos, Math.min(applied, view.flushedIndex()), new Watched(view, state, fatal));
         syncs.tick(nowNanos);
         recovery.tick(nowNanos);
+    }
+
+    private record Watched(
+            RaftView view, LatticeStateMachine state, BiConsumer<String, Throwable> fatal)
+            implements LogWatch.Member {
+        @Override
+        public long firstNeeded() {
+            long first = view.startIndex();
+            return first < 0 || state.isInstalling()
+                    ? Long.MAX_VALUE
+                    : Math.max(first, state.takeSnapshot() + 1);
+        }
+
+        @Override
+        public boolean isSoleVoter() {
+            return view.voters().all().equals(Set.of(view.raftId())) && view.listeners().isEmpty();
+        }
+
+        @Override
+        public void rescueState(Throwable cause) throws IOException {
+            state.rescueState(cause);
+        }
+
+        @Override
+        public void fail(String what, Throwable cause) {
+            fatal.accept(what, cause);
+        }
     }
 
     /// Stops all access to the log's files. Ratis must have closed the group, or never have opened
     /// it.
     void close() {
         known.close();
+        watch.close();
         if (view.isOpen() && view.isClosed()) {
             try {
                 syncs.closed();

@@ -22,6 +22,7 @@ import io.lattice.raft.member.GroupOpener;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.Membership;
 import io.lattice.raft.member.NodeSettings;
+import io.lattice.raft.member.Rejoin;
 import io.lattice.raft.peer.GroupSender;
 import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerServer;
@@ -43,6 +44,7 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import io.lattice.statemachine.raft.LatticeStateMachine;
 import io.lattice.statemachine.raft.LogBounds;
+import io.lattice.statemachine.raft.StoreRepair;
 import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -372,7 +374,7 @@ public final class GroupMember {
             return false;
         }
         openDivision();
-        if (!opening.awaitUnlessGone(stateMachine::hasStore)) {
+        if (!awaitStore()) {
             return false;
         }
         if (host.identity().founders().isFetching(group.id())
@@ -396,8 +398,20 @@ public final class GroupMember {
         }
         openDivision();
         // A node that was never admitted knows no voter that could confirm its removal.
-        return !view.voters().current().isEmpty()
-                && opening.awaitUnlessGone(stateMachine::hasStore);
+        return !view.voters().current().isEmpty() && awaitStore();
+    }
+
+    /// Waits for the repair of a store that could not be opened. Returns false if the node was removed meanwhile.
+    private boolean awaitStore() throws IOException, InterruptedException {
+        StoreRepair repair = stateMachine.repair();
+        boolean member =
+                opening.awaitUnlessGone(() -> stateMachine.hasStore() || !repair.isWanted());
+        if (member && !stateMachine.hasStore()) {
+            repair.requireRepairable();
+            // A snapshot is replacing an intact store.
+            return opening.awaitUnlessGone(stateMachine::hasStore);
+        }
+        return member;
     }
 
     /// Moves the log and the store aside if a leader confirms that this node has been removed, and
@@ -418,7 +432,11 @@ public final class GroupMember {
         try {
             opening.enter(log.wasPresent());
         } catch (IOException e) {
+            closeStoreAfter(e);
             throw log.opened().explain(e);
+        } catch (RuntimeException e) {
+            closeStoreAfter(e);
+            throw e;
         }
         opened = true;
         log.opened().requireEntries(calls.division().getRaftLog());
@@ -437,6 +455,13 @@ public final class GroupMember {
             handle.proposer()
                     .start(e ->
                             host.fatal().accept("the thread that proposes writes has failed", e));
+        }
+    }
+
+    /// Ratis leaves the store open if it meets a damaged segment, but a rejoin opens another one at the same path.
+    private void closeStoreAfter(Exception failure) throws IOException {
+        if (Rejoin.damageBehind(failure).isPresent()) {
+            stateMachine.close();
         }
     }
 
@@ -481,7 +506,7 @@ public final class GroupMember {
                     damagedVoter.tick(now);
                     stateMachine.repair().tick(now);
                     leaked.tick(now);
-                    log.tick(now, stateMachine.getLastAppliedTermIndex().getIndex());
+                    log.tick(now, stateMachine);
                     if (!log.syncs().isSynced() || view.leader() == null) {
                         host.active().run();
                     }

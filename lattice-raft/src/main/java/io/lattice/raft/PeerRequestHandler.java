@@ -182,6 +182,25 @@ final class PeerRequestHandler implements PeerServer.Handler {
 
     @Override
     public void leave(LeaveRequest request, Consumer<LeaveReply> callback) {
+        if (!request.getRejoining()) {
+            confirmGone(request, callback);
+            return;
+        }
+        membership.confirmDispensable(
+                request.getRaftId(),
+                requestTimeout,
+                dispensable ->
+                        confirmGone(
+                                request,
+                                reply ->
+                                        callback.accept(
+                                                reply.toBuilder()
+                                                        .setDispensable(dispensable)
+                                                        .setHistory(history.toBytes())
+                                                        .build())));
+    }
+
+    private void confirmGone(LeaveRequest request, Consumer<LeaveReply> callback) {
         membership.confirmGone(
                 request,
                 requestTimeout,

@@ -15,6 +15,7 @@ import io.lattice.raft.member.BootstrapGuard;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.NodeSettings;
 import io.lattice.raft.member.RaftIdentity;
+import io.lattice.raft.member.SetAsideFiles;
 import io.lattice.raft.peer.PeerClients;
 import io.lattice.raft.peer.PeerRoutes;
 import io.lattice.raft.peer.PeerSender;
@@ -98,7 +99,7 @@ public final class RaftHost implements AutoCloseable {
     /// @param storeOptions supplies the options for the store of a group that is being opened
     /// @param snapshotThresholdEntries the number of log entries between two checkpoints (local
     ///     snapshots of the state)
-    /// @param selfRepair whether a member replaces its damaged store with the leader's data
+    /// @param selfRepair whether a member replaces its damaged store
     /// @param members sends requests to members of any group, addressed by Raft identity
     /// @param fatal receives errors that must end the process; called on any thread
     /// @param load supplies the number of groups that this process leads
@@ -167,7 +168,7 @@ public final class RaftHost implements AutoCloseable {
     ///     this process, including the one that is being opened
     /// @param snapshotThresholdEntries the number of log entries between two checkpoints (local
     ///     snapshots of the state)
-    /// @param selfRepair whether a member replaces its damaged store with the leader's data
+    /// @param selfRepair whether a member replaces its damaged store
     /// @param fatal receives errors that must end the process; called on any thread
     /// @throws IOException if a directory or port can't be used; nothing was changed
     public static RaftHost start(
@@ -273,6 +274,46 @@ public final class RaftHost implements AutoCloseable {
     /// Returns the id of the node whose data a directory holds, or empty if it holds none.
     public static Optional<String> nodeOf(Path dataDirectory) throws IOException {
         return RaftIdentity.nodeOf(dataDirectory);
+    }
+
+    /// Returns whether a data directory belongs to another cluster than the one with an id.
+    public static boolean isOfOtherCluster(Path dataDirectory, UUID clusterId) throws IOException {
+        return RaftIdentity.isOfOtherCluster(dataDirectory, clusterId);
+    }
+
+    /// Does what [RaftIdentity#repair] does. Call it before anything else reads a node's directories.
+    public static Optional<String> repairIdentity(Path dataDirectory, Path walDirectory)
+            throws IOException {
+        try {
+            return RaftIdentity.repair(dataDirectory, walDirectory);
+        } catch (DirectoryException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /// Disposes of the files that a [Rejoin] has set aside, and records the repair.
+    ///
+    /// @param members this node's members of all its groups, which have their final roles
+    public void finishRejoin(List<GroupMember> members) throws IOException {
+        NodeSettings node = parts.settings().node();
+        SetAsideFiles aside = new SetAsideFiles(node.dataDirectory(), node.walDirectory());
+        if (aside.areReplacedBy(
+                parts.identity(), members.stream().map(it -> it.group().id()).toList())) {
+            String finding = aside.finding();
+            members.forEach(member -> member.stateMachine().repair().noteRejoined(finding));
+            aside.delete();
+            LOG.warn("this node has rejoined, and has deleted its former files. Check the disk.");
+        } else {
+            LOG.warn(
+                    "this node does not run on the data that it set its files aside for, so it keeps them in {}. Delete them once you have checked that the cluster has all data.",
+                    aside.keep());
+        }
+    }
+
+    /// Returns whether the log of a group is still being read, which may reveal damage.
+    public boolean isReadingLogs() {
+        return groups.values().stream()
+                .anyMatch(member -> member.log().wasPresent() && !member.isOpen());
     }
 
     /// Returns whether this node has a complete copy of a group's data, which may be a restored one.

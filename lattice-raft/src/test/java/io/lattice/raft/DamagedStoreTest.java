@@ -39,10 +39,12 @@ class DamagedStoreTest {
     private final TestNodes nodes =
             new TestNodes(nodeId -> TestNode.settings(root.resolve(nodeId), nodeId, addresses));
 
-    /// Starts a group whose members have a key in their tables and checkpoints, and returns its leader.
+    /// Starts a group whose members have a key in their tables and checkpoints, and returns its leader. No
+    /// member can repair a table by itself.
     private TestNode start(int members) throws Exception {
         addresses = TestNode.addresses(members);
         nodes.start(addresses);
+        nodes.awaitLeader().purgeLogs(nodes.all());
         nodes.awaitLeader().put("key", VALUE);
         for (TestNode node : nodes.all()) {
             assertThat(node.get("key")).isEqualTo(VALUE);

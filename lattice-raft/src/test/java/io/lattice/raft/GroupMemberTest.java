@@ -204,6 +204,19 @@ class GroupMemberTest {
     }
 
     @Test
+    void aPurgedLogWithoutItsConfigurationIsRefused() throws Exception {
+        Path log;
+        try (TestNode node = TestNode.start(settings(), 400)) {
+            fillUntilPurged(node);
+            log = node.member().log().folders().log();
+        }
+        Files.delete(log.resolve("raft-meta.conf"));
+
+        assertThatThrownBy(() -> start())
+                .hasMessageContaining("raft-meta.conf is damaged: it is missing");
+    }
+
+    @Test
     void anIdentityWhoseLogIsGoneDoesNotBeginAnother() throws Exception {
         try (TestNode node = start()) {
             node.put("a", "1");

@@ -10,19 +10,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.member.GroupSettings.PeerAddress;
 import io.lattice.raft.member.Membership;
+import io.lattice.statemachine.raft.FollowerHold;
 import io.lattice.statemachine.raft.RepairStatus;
 import io.lattice.statemachine.raft.StoreRepair;
 import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.TableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -34,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Members in this JVM that replace their damaged stores.
@@ -45,10 +51,18 @@ class StoreRepairTest {
     private final TestNodes nodes =
             new TestNodes(nodeId -> TestNode.settings(root.resolve(nodeId), nodeId, addresses));
 
-    /// Starts a group whose members have a key in their tables and checkpoints, and returns its leader.
+    /// Starts a group whose members have a key in their tables and checkpoints, and returns its leader. No
+    /// member can repair a table by itself.
     private TestNode start(int members) throws Exception {
+        return start(members, true);
+    }
+
+    private TestNode start(int members, boolean purged) throws Exception {
         addresses = TestNode.addresses(members);
         nodes.start(addresses);
+        if (purged) {
+            nodes.awaitLeader().purgeLogs(nodes.all());
+        }
         nodes.awaitLeader().put("key", "first");
         for (TestNode node : nodes.all()) {
             assertThat(node.get("key")).isEqualTo("first");
@@ -164,9 +178,89 @@ class StoreRepairTest {
         assertAllAreEqualAndIntact();
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, CURRENT", "1, MANIFEST", "1, table", "3, CURRENT"})
+    void membersWithoutAnIntactPeerUseTheirOwnCheckpoints(int members, String kind)
+            throws Exception {
+        start(members).put("key", "after the checkpoint");
+        for (TestNode node : List.copyOf(nodes.all())) {
+            nodes.stop(node);
+            if (kind.equals("table")) {
+                Files.delete(tableOf(database(node.settings()), "current"));
+            } else {
+                flipIn(database(node.settings()), kind);
+            }
+        }
+
+        nodes.start(addresses);
+
+        nodes.all().forEach(StoreRepairTest::awaitRepaired);
+        assertThat(nodes.awaitLeader().get("key")).isEqualTo("after the checkpoint");
+        assertAllAreEqualAndIntact();
+    }
+
     @Test
-    void aStoreWhoseFilesWereAllDeletedIsRepairedAtTheStart() throws Exception {
-        TestNode former = othersThan(start(3)).getFirst();
+    void aSoleVoterReplaysItsWholeLogWhileWritesGoOn() throws Exception {
+        TestNode node = start(1, false);
+        flip(tableOf(database(node.settings()), "events"));
+        List<CompletableFuture<String>> writes = new ArrayList<>();
+
+        verify(node);
+        await().atMost(LIMIT)
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> {
+                    String key = "write" + writes.size();
+                    writes.add(
+                            node.putAsync(key, "v")
+                                    .handle((_, failure) -> failure == null ? key : ""));
+                    return repair(node).lastRepair().isPresent();
+                });
+
+        awaitRepaired(node);
+        for (CompletableFuture<String> write : writes) {
+            if (!write.get().isEmpty()) {
+                assertThat(node.get(write.get())).isEqualTo("v");
+            }
+        }
+        assertThat(node.get("key")).isEqualTo("first");
+        assertAllAreEqualAndIntact();
+    }
+
+    @Test
+    void anOlderCheckpointServesIfTheNewestSharesTheDamage() throws Exception {
+        TestNode node = start(1);
+        long older = node.checkpointIndex();
+        Set<Path> tables = Set.copyOf(FileTrees.list(database(node.settings())));
+        FollowerHold hold = node.member().stateMachine().newHold();
+        hold.keepLogFrom(0);
+        while (node.checkpointIndex() == older) {
+            node.fill(10);
+        }
+        node.put("key", "second");
+        flip(
+                FileTrees.list(database(node.settings())).stream()
+                        .filter(file -> TableFile.isTable(file) && !tables.contains(file))
+                        .findFirst()
+                        .orElseThrow());
+
+        verify(node);
+
+        awaitRepaired(node);
+        hold.close();
+        assertThat(node.get("key")).isEqualTo("second");
+        assertAllAreEqualAndIntact();
+    }
+
+    /// The log of the second case no longer begins with its first entry, and the group needs the member's vote.
+    @ParameterizedTest
+    @CsvSource({"3, false", "2, true"})
+    void aStoreWhoseFilesWereAllDeletedIsRepairedAtTheStart(int members, boolean purged)
+            throws Exception {
+        TestNode former = othersThan(start(members, purged)).getFirst();
+        await().atMost(LIMIT)
+                .until(() ->
+                        KnownIndex.read(former.member().log().folders().log())
+                                >= former.handle().view().startIndex());
         nodes.stop(former);
         try (Stream<Path> all = Files.walk(former.settings().store())) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -188,6 +282,7 @@ class StoreRepairTest {
         long last = former.handle().view().lastIndex();
         nodes.stop(former);
         flipIn(database(former.settings()), "MANIFEST");
+        flipInKeys(former.settings());
         await().atMost(LIMIT)
                 .until(() -> {
                     leader.fill(200);
@@ -269,7 +364,7 @@ class StoreRepairTest {
         TestNode follower = othersThan(leader).getFirst();
         nodes.all().forEach(node -> node.monitorHealth(false));
         flipInKeys(leader.settings());
-        flipIn(database(follower.settings()), "MANIFEST");
+        flipInKeys(follower.settings());
 
         verify(follower);
         verify(leader);
@@ -289,6 +384,7 @@ class StoreRepairTest {
         nodes.stop(leader);
         nodes.stop(damaged);
         flipIn(database(damaged.settings()), "MANIFEST");
+        flipInKeys(damaged.settings());
 
         TestNode.Beginning repairing = nodes.begin(damaged.settings().nodeId());
         TestNode healthy = nodes.start(lagging.settings().nodeId());

@@ -422,6 +422,13 @@ public final class TestNode implements AutoCloseable {
         }
     }
 
+    /// Writes until the logs of some members no longer begin with their first entry. Only one key remains of that.
+    void purgeLogs(Collection<TestNode> members) throws Exception {
+        while (members.stream().anyMatch(member -> member.handle.view().startIndex() <= 0)) {
+            put("filler", fillValue(0));
+        }
+    }
+
     private static String fillKey(int i) {
         return "fill" + i % 50;
     }

@@ -14,25 +14,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// States what a cluster's nodes and its backup have, and offers the ways to fix its most urgent problem. It recommends a
-/// copy only if that contains all others. What it cannot see, such as the disks of a node that does not respond, becomes
-/// the condition of a choice.
+/// copy only if that contains all others. While a node has data that could not be read or compared, such as one that
+/// does not respond, it offers nothing that discards data, unless the operator has named that node.
 ///
 /// @param keep the name of the copy that the operator has chosen, or empty
+/// @param without the nodes that the operator has named
 /// @param advice receives the result
 record Advisor(
         List<SurveyedGroup> groups,
         ChoiceWriter choices,
         String keep,
+        Set<String> without,
         RecoveryAdvice.Builder advice) {
     void advise() {
         SurveyedCluster cluster = groups.getFirst().cluster();
         groups.forEach(this::describe);
         Maps.filterValues(cluster.nodes(), node -> !node.getDamage().isEmpty())
                 .forEach((id, node) -> say("The data of %s is unusable: %s", id, node.getDamage()));
+        Maps.filterValues(cluster.nodes(), node -> !node.getSetAside().isEmpty())
+                .forEach((id, node) ->
+                        say(
+                                "Node %s is rejoining after damage. Its former files in %s are not read.",
+                                id, node.getSetAside()));
         advice.addAllFindings(cluster.obstacles());
         List<SurveyedGroup> failed = new ArrayList<>(groups);
         failed.removeIf(SurveyedGroup::isServed);
@@ -57,6 +65,33 @@ record Advisor(
                     groups.getFirst().areMembersInDoubt() ? ", if those are all members" : "";
             say("There is nothing to recover%s. `lattice status` checks everything else.", proviso);
         }
+        if (advice.getUnreadNodesCount() > 0) {
+            say(
+                    "No step that empties a node or gives up a group is offered, because the data of %s could not be read or compared.",
+                    AdviceText.list(advice.getUnreadNodesList()));
+            say(
+                    "%sOnly if you accept losing that data, run: %s",
+                    cluster.nodes().keySet().containsAll(advice.getUnreadNodesList())
+                            ? ""
+                            : "If a node that does not respond has its disk but cannot start, run this command there too, and compare the tables. ",
+                    choices.commands()
+                            .recover(
+                                    keep,
+                                    Sets.union(without, Set.copyOf(advice.getUnreadNodesList()))));
+        }
+    }
+
+    /// Returns whether a choice that discards data may be offered. Otherwise notes the nodes that prevent it.
+    ///
+    /// @param uncompared the nodes whose data the choice would discard, although it could not be compared
+    private boolean mayDiscard(Set<String> uncompared) {
+        Set<String> unread = new TreeSet<>(uncompared);
+        groups.forEach(group -> unread.addAll(group.unread()));
+        unread.removeAll(without);
+        boolean allowed = unread.isEmpty();
+        unread.addAll(advice.getUnreadNodesList());
+        advice.clearUnreadNodes().addAllUnreadNodes(unread);
+        return allowed;
     }
 
     @FormatMethod
@@ -80,7 +115,19 @@ record Advisor(
                                 id, to));
         String self = group.cluster().self();
         Map<String, String> members = group.members(null);
-        Sets.filter(members.keySet(), id -> group.isUnknown(id) && group.node(id).getRunning())
+        Sets.filter(
+                        group.cluster().nodes().keySet(),
+                        id -> !group.described(id).getDamage().isEmpty())
+                .forEach(id ->
+                        say(
+                                "Node %s has damage in group %s: %s.",
+                                id, name, group.described(id).getDamage()));
+        Sets.filter(
+                        members.keySet(),
+                        id ->
+                                group.isUnknown(id)
+                                        && !group.isDamaged(id)
+                                        && group.node(id).getRunning())
                 .forEach(id ->
                         say(
                                 "If %s does not open its data soon, stop it and run this command there.",
@@ -103,12 +150,16 @@ record Advisor(
             say(
                     "The copies of group %s differ, or cannot be compared, so you have to choose one.",
                     name);
-            DataCopy.essential(group.copies()).forEach(copy -> offerPick(group, copy));
+            if (mayDiscard(Set.of())) {
+                DataCopy.essential(group.copies()).forEach(copy -> offerPick(group, copy));
+            } else {
+                var _ = offerStart(group, null);
+            }
             return;
         }
         if (kept == null) {
             say(
-                    "No copy of group %s was found. docs/restore.md restores a snapshot, and docs/standby.md promotes a standby.",
+                    "No readable copy of group %s was found. docs/restore.md restores a snapshot, and docs/standby.md promotes a standby.",
                     name);
         } else if (!kept.name().equals(keep) && group.copies().size() > 1) {
             say(
@@ -121,12 +172,34 @@ record Advisor(
             }
             return;
         }
+        suggestPromotion(group);
         if (!offerStart(group, kept)) {
             Rebuild plan = Rebuild.of(groups, group, kept);
-            offer(choices.rebuild(plan), plan.groups(), plan.stopped());
+            if (mayDiscard(plan.uncompared())) {
+                offer(choices.rebuild(plan), plan.groups(), plan.stopped());
+            }
         }
-        if (!group.isFirst() && group.copies().stream().allMatch(DataCopy::isBackup)) {
+        if (!group.isFirst()
+                && group.copies().stream().allMatch(DataCopy::isBackup)
+                && mayDiscard(Set.of())) {
             advice.addChoices(choices.giveUp(group, kept));
+        }
+    }
+
+    /// A damaged sole voter still leads, so it can give a learner the vote.
+    private void suggestPromotion(SurveyedGroup group) {
+        List<String> voters = group.layout().getVotersList();
+        Set<String> learners =
+                group.nodesWith(it ->
+                        group.node(it.name()).getRunning()
+                                && group.layout().containsAddresses(it.name()));
+        if (voters.size() == 1
+                && group.isDamaged(voters.getFirst())
+                && group.node(voters.getFirst()).getRunning()
+                && !learners.isEmpty()) {
+            say(
+                    "If you make the learner %s a voter of group %s (docs/change-members.md), %s can repair itself from it. That loses nothing.",
+                    learners.iterator().next(), group.name(), voters.getFirst());
         }
     }
 
@@ -143,7 +216,14 @@ record Advisor(
         advice.addChoices(
                 choice.addSteps(
                         choices.steps()
-                                .here("print the steps", choices.commands().keep(kept.name()))));
+                                .here(
+                                        "print the steps",
+                                        choices.commands()
+                                                .recover(
+                                                        kept.name(),
+                                                        Sets.union(
+                                                                without,
+                                                                group.uncompared(kept))))));
     }
 
     /// Offers a choice, unless emptying its nodes would take another group's data with it.
@@ -159,14 +239,33 @@ record Advisor(
         advice.addChoices(choice);
     }
 
+    /// Offers to empty some members of a group that serves, or only to claim its backup's location.
+    private void offerToEmpty(
+            SurveyedGroup group, DataCopy leader, Set<String> emptied, String condition) {
+        if (emptied.isEmpty() || mayDiscard(Sets.intersection(emptied, group.uncompared(leader)))) {
+            Choice.Builder choice = choices.keepServing(group, leader, emptied);
+            offer(
+                    condition.isEmpty() ? choice : choice.setCondition(condition),
+                    List.of(group),
+                    emptied);
+        }
+    }
+
     /// Offers to start the nodes that may make a majority. Returns true if they certainly do.
     private boolean offerStart(SurveyedGroup group, @Nullable DataCopy kept) {
         Set<String> logs = kept == null ? Set.of() : group.nodesWith(kept::isOfSameCluster);
-        Set<String> intact = Sets.difference(logs, group.moved().keySet());
-        Set<String> possible =
-                Sets.union(intact, Sets.filter(group.members(kept).keySet(), group::isUnknown));
+        Set<String> able =
+                Sets.filter(
+                        Sets.difference(logs, group.moved().keySet()),
+                        id -> !group.needsLeader(id));
+        Set<String> unknown =
+                Sets.filter(
+                        group.members(kept).keySet(),
+                        id -> group.isUnknown(id) && !group.needsLeader(id));
+        Set<String> possible = Sets.union(able, unknown);
         Set<String> down = Sets.filter(possible, id -> !group.node(id).getRunning());
-        if (!group.leaders().isEmpty() || !group.isMajority(possible)) {
+        boolean hasSource = !able.isEmpty() || !unknown.stream().allMatch(group::isDamaged);
+        if (!group.leaders().isEmpty() || !group.isMajority(possible) || !hasSource) {
             return false;
         }
         if (down.isEmpty()) {
@@ -175,7 +274,7 @@ record Advisor(
                     group.name());
             return false;
         }
-        boolean certain = intact.containsAll(down) && group.isMajority(intact);
+        boolean certain = able.containsAll(down) && group.isMajority(able);
         Choice.Builder choice = choices.start(down);
         if (!certain) {
             choice.setCondition(
@@ -198,15 +297,23 @@ record Advisor(
                 id ->
                         group.copy(id) == null
                                 && !group.isUnknown(id)
+                                && !group.isDamaged(id)
                                 && !group.node(id).getRunning();
         Set<String> unusable =
                 Sets.filter(members, id -> parted.contains(id) || isEmptied.test(id));
         Set<String> idle = Sets.difference(members, group.nodesWith(DataCopy::serves));
         String self = group.cluster().self();
         if (!group.moved().isEmpty() && !group.needsTakeOver(leader)) {
-            advice.addChoices(choices.announce(group));
+            // With a control plane, a member gets its new address by joining again.
+            if (!choices.commands().controlPlane() || mayDiscard(Set.of())) {
+                advice.addChoices(choices.announce(group));
+            }
         } else if (!unusable.isEmpty() || group.needsTakeOver(leader)) {
-            offer(choices.keepServing(group, leader, unusable), List.of(group), unusable);
+            offerToEmpty(group, leader, unusable, "");
+            Set<String> empty = Sets.filter(unusable, isEmptied::test);
+            if (advice.getChoicesCount() == 0 && !empty.isEmpty()) {
+                advice.addChoices(choices.start(empty));
+            }
         } else if (!idle.isEmpty()) {
             offerToIdle(group, leader, idle.contains(self) ? Set.of(self) : idle);
         } else if (group.leaders().size() > 1) {
@@ -224,7 +331,13 @@ record Advisor(
     private void offerToIdle(SurveyedGroup group, DataCopy leader, Set<String> idle) {
         Set<String> down = Sets.filter(idle, id -> !group.node(id).getRunning());
         String condition = "it does not begin to serve by itself. Its log says what it waits for";
-        if (!down.isEmpty()) {
+        if (!down.isEmpty() && down.stream().allMatch(group::isDamaged)) {
+            advice.addChoices(
+                    choices.start(down)
+                            .setCondition(
+                                    "it has not just refused to start. A node repairs a damaged store or log by itself if it can"));
+            condition = "it refuses to start";
+        } else if (!down.isEmpty()) {
             String unread =
                     down.stream().anyMatch(group::isUnknown)
                             ? ". If it has its disk, run this command there first"
@@ -239,10 +352,6 @@ record Advisor(
                                             .with(unread.isEmpty() ? down : Set.of())));
             condition = "its data is lost, damaged or outdated in one of those ways" + unread;
         }
-        Set<String> emptied = down.isEmpty() ? idle : down;
-        offer(
-                choices.keepServing(group, leader, emptied).setCondition(condition),
-                List.of(group),
-                emptied);
+        offerToEmpty(group, leader, down.isEmpty() ? idle : down, condition);
     }
 }

@@ -38,7 +38,9 @@ final class CopyTable {
         DataCopy copy = group.copy(name);
         NodeSurvey node = group.node(name);
         if (copy == null) {
-            return row.setState(withoutCopy(group, node)).build();
+            return row.setState(withoutCopy(group, node))
+                    .setCluster(cluster(group.described(name)))
+                    .build();
         }
         GroupCopy data = copy.data();
         Maps.filterValues(data.getTenantsMap(), it -> it.getRevision() > Revision.EMPTY)
@@ -47,19 +49,31 @@ final class CopyTable {
                 .mapToLong(TenantData::getWrittenSecond)
                 .max()
                 .ifPresent(row::setWrittenSecond);
-        String idle = node.getRunning() ? "runs, but does not serve" : "stopped";
+        String idle =
+                node.getRunning()
+                        ? "runs, but does not serve"
+                        : data.getTruncated() ? "stopped, read only in part" : "stopped";
         String state = data.getLeads() ? "leads" : copy.serves() ? "serves" : idle;
         return row.setState(copy.isBackup() ? "saved" : state)
-                .setCluster(data.getLogId() == 0 ? "" : "%016x".formatted(data.getLogId()))
+                .setCluster(cluster(data))
                 .addAllMembers(new TreeSet<>(data.getAddressesMap().keySet()))
                 .build();
+    }
+
+    private static String cluster(GroupCopy data) {
+        return data.getLogId() == 0 ? "" : "%016x".formatted(data.getLogId());
     }
 
     private static String withoutCopy(SurveyedGroup group, NodeSurvey node) {
         if (node.getNodeId().isEmpty()) {
             return "does not respond";
         }
-        return (node.getRunning() ? "runs, " : "stopped, ")
+        String running = node.getRunning() ? "runs, " : "stopped, ";
+        GroupCopy described = group.described(node.getNodeId());
+        if (!described.getDamage().isEmpty()) {
+            return running + "has a damaged store, and a log up to entry " + described.getIndex();
+        }
+        return running
                 + (node.containsCopies(group.name())
                         ? "has not opened its data"
                         : node.getDamage().isEmpty() ? "has no data" : "its data is unusable");
@@ -76,7 +90,10 @@ final class CopyTable {
                     second > 0
                             ? Moments.format(second)
                             : row.getRevisionsCount() > 0 ? UNRECORDED : "";
-            String revisions = members.isEmpty() ? "" : revisions(row.getRevisionsMap());
+            String revisions =
+                    members.isEmpty() && row.getRevisionsCount() == 0
+                            ? ""
+                            : revisions(row.getRevisionsMap());
             table.add(
                     row.getGroup(),
                     row.getName(),

@@ -52,7 +52,7 @@ public final class ForceCommand implements Callable<Integer> {
     @Option(
             names = "--allow-corrupt",
             description =
-                    "Force this node although a CORRUPT alarm says that its data differs from the majority's. It then serves that data.")
+                    "Force this node although a CORRUPT alarm says that its data differs from the majority's, or although its Raft log is damaged or gone. It then serves that data, or what can be read up to the damage.")
     private boolean allowCorrupt;
 
     public ForceCommand(Map<String, String> environment) {

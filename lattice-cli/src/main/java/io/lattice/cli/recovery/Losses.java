@@ -38,10 +38,7 @@ record Losses(SurveyedGroup group, DataCopy kept) {
                 losses.add("any writes that " + leader.name() + " takes until it is stopped");
             }
         }
-        Set<String> unread =
-                Sets.filter(
-                        emptied,
-                        id -> group.isUnknown(id) || !group.node(id).getDamage().isEmpty());
+        Set<String> unread = Sets.filter(emptied, group::isUnread);
         if (!unread.isEmpty()) {
             losses.add("any writes that only " + have(unread) + ", whose data could not be read");
         }

@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /// Writes the shell commands for the nodes of one installation.
 ///
@@ -91,8 +93,19 @@ record NodeCommands(
                         node);
     }
 
-    String keep(String copy) {
-        return "lattice recover --keep %s%s %s".formatted(quote(copy), naming(given), node);
+    /// Returns the command that gives the advice again.
+    ///
+    /// @param keep the chosen copy, or empty
+    /// @param without the nodes whose data need not be read or compared
+    String recover(String keep, Set<String> without) {
+        return "lattice recover%s%s%s %s"
+                .formatted(
+                        keep.isEmpty() ? "" : " --keep " + quote(keep),
+                        without.isEmpty()
+                                ? ""
+                                : " --without " + quote(String.join(",", new TreeSet<>(without))),
+                        naming(given),
+                        node);
     }
 
     private static String naming(Map<String, String> members) {

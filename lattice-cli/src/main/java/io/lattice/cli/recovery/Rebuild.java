@@ -63,6 +63,13 @@ record Rebuild(
         return stopped;
     }
 
+    /// Returns the nodes whose copies could not be compared with the kept ones.
+    Set<String> uncompared() {
+        Set<String> nodes = new TreeSet<>();
+        groups.forEach(group -> nodes.addAll(group.uncompared(keptOf(group, kept))));
+        return nodes;
+    }
+
     /// Returns the groups that each node begins alone.
     Multimap<String, String> seeds() {
         Multimap<String, String> seeds = TreeMultimap.create();
@@ -85,11 +92,12 @@ record Rebuild(
         return losses.stream().distinct().toList();
     }
 
-    /// Returns whether a CORRUPT alarm names one of the kept copies.
+    /// Returns whether a CORRUPT alarm names one of the kept copies, or its log is damaged.
     boolean keepsCorrupt() {
         return groups.stream()
                 .map(group -> keptOf(group, kept))
-                .anyMatch(copy -> copy != null && copy.data().getCorrupt());
+                .anyMatch(copy ->
+                        copy != null && (copy.data().getCorrupt() || copy.data().getTruncated()));
     }
 
     boolean needsTakeOver() {

@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -47,7 +48,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         showEndOfOptionsDelimiterInUsageHelp = true,
         description = {
-            "Say how to recover from lost disks, older disks or new addresses. It changes nothing.",
+            "Say how to recover from lost, damaged or older disks, or from new addresses. It changes nothing.",
             "It lists the copies on this node, on the other nodes and in the backup, and prints each choice with what it would lose and its commands."
         })
 public final class RecoverCommand implements Callable<Integer> {
@@ -66,6 +67,14 @@ public final class RecoverCommand implements Callable<Integer> {
             description =
                     "Print the steps that keep this copy, even if it lacks writes of others. It is a name in the column COPY.")
     private String keep = "";
+
+    @Option(
+            names = "--without",
+            paramLabel = "NODE",
+            split = ",",
+            description =
+                    "Advise without the data of these nodes, which could not be read or compared. Until they are named, no step empties a node or gives up a group.")
+    private List<String> without = new ArrayList<>();
 
     @Option(
             names = "--work-dir",
@@ -172,13 +181,26 @@ public final class RecoverCommand implements Callable<Integer> {
             throw node.misused(
                     "invalid value \"" + keep + "\" for --keep: expected one of " + names);
         }
+        Set<String> nodes = new TreeSet<>(cluster.nodes().keySet());
+        groups.forEach(group -> nodes.addAll(group.members(null).keySet()));
+        for (String id : without) {
+            if (!nodes.contains(id)) {
+                throw node.misused(
+                        "invalid value \"" + id + "\" for --without: expected one of " + nodes);
+            }
+        }
         boolean hasBackup = backup.to() != null || copies.stream().anyMatch(DataCopy::hasHadBackup);
         boolean unread = hasBackup && saved.isEmpty();
         Installation steps =
                 environment.containsKey(ChartSteps.RELEASE)
                         ? new ChartSteps(environment, cluster.self())
                         : new SystemdSteps(cluster, commands);
-        new Advisor(groups, new ChoiceWriter(groups, commands, steps, unread), keep, advice)
+        new Advisor(
+                        groups,
+                        new ChoiceWriter(groups, commands, steps, unread),
+                        keep,
+                        Set.copyOf(without),
+                        advice)
                 .advise();
     }
 }

@@ -11,6 +11,7 @@ import io.lattice.proto.recovery.GroupLayout;
 import io.lattice.proto.recovery.NodeSurvey;
 import io.lattice.server.node.SurveyedCluster;
 import io.lattice.server.recovery.DataCopy;
+import io.lattice.server.recovery.Difference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -181,10 +183,46 @@ record SurveyedGroup(
         return listed && given.isEmpty() && (known.size() == 1 || !logged || mayHaveMoved);
     }
 
-    /// Returns whether a node may have data that was not compared: it does not respond, or has not opened it.
+    /// Returns whether a node may have data that was not compared: it does not respond, has not opened it, or has a
+    /// damaged store. Such a node may still vote.
     boolean isUnknown(String id) {
         return !cluster.nodes().containsKey(id)
                 || (node(id).containsCopies(name) && copy(id) == null);
+    }
+
+    /// Returns what a node says of its copy, even if that could not be read.
+    GroupCopy described(String id) {
+        return node(id).getCopiesOrDefault(name, GroupCopy.getDefaultInstance());
+    }
+
+    /// Returns whether a node's files of this group, or its directories, are known to be damaged.
+    boolean isDamaged(String id) {
+        return !described(id).getDamage().isEmpty() || !node(id).getDamage().isEmpty();
+    }
+
+    /// Returns whether a node would refuse to start, or could not take part, while this group has no leader.
+    boolean needsLeader(String id) {
+        return !node(id).getRunning() && isDamaged(id) && !described(id).getRepairs();
+    }
+
+    /// Returns whether a node has, or may have, data of this group that could not be read.
+    boolean isUnread(String id) {
+        return isUnknown(id) || described(id).getTruncated() || !node(id).getDamage().isEmpty();
+    }
+
+    /// Returns the nodes that have, or may have, data of this group that could not be read.
+    Set<String> unread() {
+        Set<String> nodes =
+                new TreeSet<>(Sets.union(members(null).keySet(), cluster.nodes().keySet()));
+        nodes.removeIf(id -> !isUnread(id) && node(id).getSetAside().isEmpty());
+        return nodes;
+    }
+
+    /// Returns the nodes whose copies could not be compared with a kept one.
+    Set<String> uncompared(@Nullable DataCopy kept) {
+        return kept == null
+                ? Set.of()
+                : nodesWith(copy -> !kept.contains(copy) && Difference.of(copy, kept).isInDoubt());
     }
 
     /// Returns the voter that restores the group. This node's paths are known best.

@@ -91,6 +91,12 @@ final class EtcdCommand {
                 }
             }
             DataFolder.mark(start.folder());
+            if (!start.forceNewCluster() && JoinedCluster.isMisnamed(config)) {
+                try (var _ = new StartupProbes(config)) {
+                    // The saved token is lost. The start checks the name against the data.
+                    return config.withClusterName(JoinedCluster.named(config).cluster().name());
+                }
+            }
             NewCluster.beforeStart(
                     config, start.forceNewCluster() ? NewCluster.Options.AS_ETCD : null);
             return config;

@@ -6,6 +6,7 @@ import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.node.JoinSettings;
 import io.lattice.server.observability.EtcdLog;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
@@ -191,7 +192,9 @@ final class NodeRunner {
     /// most messages are unclear without it.
     private static String describeAlone(Throwable failure) {
         String message = failure.getMessage();
-        return failure.getClass() == IOException.class && message != null
+        return (failure.getClass() == IOException.class
+                                || failure instanceof DamagedFile.RefusedException)
+                        && message != null
                 ? message
                 : failure.toString();
     }

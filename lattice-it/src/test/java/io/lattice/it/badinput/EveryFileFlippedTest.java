@@ -6,10 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.lattice.it.Clusters;
 import io.lattice.it.OwnProcesses;
-import io.lattice.it.cluster.LatticeAsEtcd;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.NodeSpec;
-import io.lattice.it.cluster.ServerKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
@@ -48,7 +46,8 @@ class EveryFileFlippedTest {
 
     /// The kinds that a member may start with. docs/adr/0041-small-files-have-checksums.md gives the reasons.
     private static final Pattern HARMLESS =
-            Pattern.compile(".*/(committed|known-index|term-history|in_use.lock|snap/db/README)");
+            Pattern.compile(
+                    ".*/(committed|known-index|term-history|in_use.lock|IDENTITY|CATALOG|COMPARED|LIFE|LISTED|MEMBERS|NAMES)");
 
     /// A damaged checkpoint is replaced, and no data depends on the other files.
     private static final Pattern HARMLESS_IN_STORE =
@@ -72,33 +71,26 @@ class EveryFileFlippedTest {
         }
     }
 
+    /// A repair would hide which flips are detected. [io.lattice.it.sick.RejoinTest] has the repairs.
     @Test
-    void underLatticeStart() throws IOException {
-        TestCluster cluster = start("lattice", new LatticeKind());
+    void besideTheStore() throws IOException {
+        TestCluster cluster = start("own");
 
         flipOwnFiles(cluster, follower(cluster));
         flipOwnFiles(cluster, cluster.makeLeader(VICTIM));
     }
 
-    @Test
-    void underBinEtcd() throws IOException {
-        TestCluster cluster = start("etcd", new LatticeAsEtcd());
-
-        flipOwnFiles(cluster, follower(cluster));
-        flipOwnFiles(cluster, cluster.makeLeader(VICTIM));
-    }
-
-    /// RocksDB's files are the same under both programs. A repair would hide which flips are detected.
     @Test
     void inTheStore() throws IOException {
-        TestCluster cluster = start("store", new LatticeKind("[raft]\nself_repair = false\n"));
+        TestCluster cluster = start("store");
 
         flipStore(cluster, follower(cluster));
         flipStore(cluster, cluster.makeLeader(VICTIM));
     }
 
-    private TestCluster start(String name, ServerKind kind) {
-        TestCluster cluster = CLUSTERS.plain(name, kind, 3);
+    private TestCluster start(String name) {
+        TestCluster cluster =
+                CLUSTERS.plain(name, new LatticeKind("[raft]\nself_repair = false\n"), 3);
         for (int i = 0; i < LARGE_VALUES; i++) {
             put(cluster, "v".repeat(1_000_000));
         }
@@ -125,7 +117,11 @@ class EveryFileFlippedTest {
 
     private void flipOwnFiles(TestCluster cluster, int victim) throws IOException {
         killWithCheckpoint(cluster, victim);
-        List<Flip> flips = flips(cluster.node(victim), file -> !isOfRocksDb(file));
+        // One copy of the identity must stay intact.
+        List<Flip> flips =
+                flips(
+                        cluster.node(victim),
+                        file -> !isOfRocksDb(file) && !file.endsWith("wal/IDENTITY"));
         assertThat(flips)
                 .map(flip -> kind(flip.file().getFileName()))
                 .contains("IDENTITY", "raft-meta", "raft-meta.conf", "log_N-N", "log_inprogress_N");
@@ -206,8 +202,7 @@ class EveryFileFlippedTest {
                         .toList();
         assertThat(refusals).as(said).hasSize(1);
         String refusal = refusals.getFirst();
-        assertThat(refusal)
-                .containsAnyOf(DamagedFile.PROCEDURE, "Delete it", "docs/replace-a-disk.md");
+        assertThat(refusal).containsAnyOf(DamagedFile.PROCEDURE, "docs/replace-a-disk.md");
         return flips.stream()
                 .filter(flip -> refusal.contains(flip.file() + " is damaged"))
                 .findFirst()

@@ -10,6 +10,7 @@ import io.lattice.it.cluster.ServerProcess;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
 import io.lattice.it.recovery.LossCase.Build;
+import io.lattice.it.sick.NodeFiles;
 import io.lattice.proto.etcdserverpb.MemberListRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -212,6 +213,10 @@ final class AdvisedMachines implements AutoCloseable {
                 LIMIT,
                 () -> !runs(node) || progress.matcher(services.get(node).logText()).find(),
                 this::logTails);
+    }
+
+    NodeFiles files(int node) {
+        return new NodeFiles(List.of(directory.resolve("n" + node)));
     }
 
     NodeClient connect(int node) {

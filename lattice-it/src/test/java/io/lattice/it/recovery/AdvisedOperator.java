@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Does what `lattice recover` prints, until there is nothing to recover. It knows only the members' addresses, the
@@ -20,6 +21,12 @@ final class AdvisedOperator {
     private static final Pattern STEP =
             Pattern.compile(
                     "(?m)^  \\d+\\. (?:On ((?:n\\d(?:, | and )?)+)|As an administrator), (.*):((?:\\n {7}.*)*)");
+
+    private static final Pattern UNREAD =
+            Pattern.compile("accept losing that data, run: .*(--without \\S+ )");
+    private static final Pattern PASSING =
+            Pattern.compile(
+                    "serve by itself|should elect a leader|open its data soon|is rejoining|repairing itself");
 
     /// How long the operator waits if the advice says that the nodes may get on by themselves.
     private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -33,6 +40,7 @@ final class AdvisedOperator {
     private final Random random;
     private String variables = "";
     private String members = "";
+    private String without = "";
 
     AdvisedOperator(AdvisedMachines machines, int asked, Set<Integer> intact, long seed) {
         this.machines = machines;
@@ -44,7 +52,13 @@ final class AdvisedOperator {
     void recover() {
         for (String advice = ask(); !advice.contains(DONE); advice = ask()) {
             assertThat(followed).as(advice).hasSizeLessThan(CHOICES_MAX);
-            if (advice.contains("you have to choose one")) {
+            Matcher unread = UNREAD.matcher(advice);
+            if (choices(advice).stream().noneMatch(this::applies) && unread.find()) {
+                without = unread.group(1);
+                continue;
+            }
+            without = "";
+            if (advice.contains("you have to choose one") && !unread.find(0)) {
                 List<String> choices = choices(advice);
                 String picked = choices.get(random.nextInt(choices.size()));
                 advice =
@@ -71,7 +85,7 @@ final class AdvisedOperator {
                                             "%slattice recover %s%s"
                                                     .formatted(
                                                             variables,
-                                                            members,
+                                                            members + without,
                                                             machines.options(asked)))
                                     .orThrow()
                                     .out();
@@ -84,11 +98,13 @@ final class AdvisedOperator {
                         variables = machines.variables();
                     }
                     boolean waits =
-                            advice[0].matches("(?s).*(serve by itself|should elect a leader).*")
+                            PASSING.matcher(advice[0]).find()
                                     && System.nanoTime() - patientUntil < 0;
                     return before.equals(variables + members)
                             && !waits
-                            && (advice[0].contains(DONE) || !choices(advice[0]).isEmpty());
+                            && (advice[0].contains(DONE)
+                                    || UNREAD.matcher(advice[0]).find()
+                                    || !choices(advice[0]).isEmpty());
                 },
                 () -> advice[0] + machines.logTails());
         return advice[0];
@@ -105,6 +121,7 @@ final class AdvisedOperator {
         String title = choice.lines().findFirst().orElseThrow();
         return !title.contains(": Start ")
                 || !choice.contains("only if")
+                || (choice.contains("not just refused to start") && !followed.contains(choice))
                 || intact.containsAll(nodesIn(title));
     }
 

@@ -27,7 +27,9 @@ record LossCase(Build build, Loss loss, boolean restarted, boolean backedUp, int
     enum Harm {
         EMPTIED,
         OLDER,
-        MOVED
+        MOVED,
+        DAMAGED_STORE,
+        DAMAGED_LOG
     }
 
     enum Loss {
@@ -39,7 +41,13 @@ record LossCase(Build build, Loss loss, boolean restarted, boolean backedUp, int
         OLDER_1(Harm.OLDER, 1),
         OLDER_12(Harm.OLDER, 1, 2),
         OLDER_123(Harm.OLDER, 1, 2, 3),
-        ADDRESSES(Harm.MOVED, 1, 2, 3);
+        ADDRESSES(Harm.MOVED, 1, 2, 3),
+        STORE_1(Harm.DAMAGED_STORE, 1),
+        STORES_12(Harm.DAMAGED_STORE, 1, 2),
+        STORES_123(Harm.DAMAGED_STORE, 1, 2, 3),
+        LOG_1(Harm.DAMAGED_LOG, 1),
+        LOGS_12(Harm.DAMAGED_LOG, 1, 2),
+        LOGS_123(Harm.DAMAGED_LOG, 1, 2, 3);
 
         final Harm harm;
         final ImmutableList<Integer> nodes;
@@ -68,25 +76,25 @@ record LossCase(Build build, Loss loss, boolean restarted, boolean backedUp, int
         return all;
     }
 
-    /// Returns few cases among which every combination of three values occurs.
-    static List<LossCase> coveringTriples(long seed) {
+    /// Returns few cases among which every combination of some number of values occurs.
+    static List<LossCase> covering(int size, long seed) {
         List<LossCase> all = all(seed);
         Set<Set<String>> open = new HashSet<>();
-        all.forEach(each -> open.addAll(each.triples()));
+        all.forEach(each -> open.addAll(each.combinations(size)));
         List<LossCase> chosen = new ArrayList<>();
         while (!open.isEmpty()) {
             chosen.add(
                     Collections.max(
                             all,
-                            Comparator.comparingInt(
-                                    each -> Sets.intersection(each.triples(), open).size())));
-            open.removeAll(chosen.getLast().triples());
+                            Comparator.comparingInt(each ->
+                                    Sets.intersection(each.combinations(size), open).size())));
+            open.removeAll(chosen.getLast().combinations(size));
         }
         return chosen;
     }
 
-    private Set<Set<String>> triples() {
-        return Sets.combinations(Set.copyOf(values()), 3);
+    private Set<Set<String>> combinations(int size) {
+        return Sets.combinations(Set.copyOf(values()), size);
     }
 
     private List<String> values() {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("faults")
 class LossMatrixSample {
     private static final String ONLY = System.getProperty("lattice.losses.only", "");
+    private static final int COMBINED = Integer.getInteger("lattice.losses.combined", 3);
     private static final int LANES = Integer.getInteger("lattice.losses.lanes", 1);
 
     private final Queue<LossCase> passed = new ConcurrentLinkedQueue<>();
@@ -25,7 +26,7 @@ class LossMatrixSample {
     void theAdviceLeadsToOneClusterAndNamesEachLostWrite() {
         List<LossCase> cases =
                 ONLY.isEmpty()
-                        ? LossCase.coveringTriples(LossTrial.SEED)
+                        ? LossCase.covering(COMBINED, LossTrial.SEED)
                         : LossCase.all(LossTrial.SEED).stream()
                                 .filter(each ->
                                         Pattern.compile(ONLY).matcher(each.toString()).find())

@@ -11,6 +11,7 @@ import io.lattice.it.CommitSeed;
 import io.lattice.it.cluster.NodeClient;
 import io.lattice.it.cluster.ServerFolder;
 import io.lattice.it.recovery.LossCase.Harm;
+import io.lattice.it.sick.NodeFiles;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
 import java.io.IOException;
@@ -61,7 +62,10 @@ final class LossTrial {
             harm(machines, setting);
             Set<Integer> intact =
                     Sets.difference(
-                            Set.copyOf(NODES), harm == Harm.MOVED ? Set.of() : Set.copyOf(harmed));
+                            Set.copyOf(NODES),
+                            harm == Harm.MOVED || harm == Harm.DAMAGED_STORE
+                                    ? Set.of()
+                                    : Set.copyOf(harmed));
             // No advice can name the writes of which no copy is left.
             Set<Write> destroyed =
                     Set.copyOf(
@@ -85,13 +89,14 @@ final class LossTrial {
                 // Of uncompared revisions, those are lost that the kept copy has never had.
                 assertThat(missingOn(machines, node))
                         .as("%s, seed %d:%n%s", setting, SEED, advice)
-                        .containsAll(lost)
+                        // A damaged log may still give some of the destroyed writes.
+                        .containsAll(harm == Harm.DAMAGED_LOG ? named(LOST, advice) : lost)
                         .matches(
                                 Sets.union(lost, named(UNCOMPARED, advice))::containsAll,
                                 "has no write that the advice does not name");
             }
             if (!destroyed.isEmpty() && advice.contains("only voter")) {
-                assertThat(advice).contains("any last writes");
+                assertThat(advice).containsAnyOf("any last writes", "all earlier data");
             }
             System.out.printf(
                     "recovered %s: %d named, %d uncompared, %d destroyed; %s%n",
@@ -130,7 +135,7 @@ final class LossTrial {
         return new Write(key, client.kv(LIMIT.toSeconds()).put(request).getHeader().getRevision());
     }
 
-    private void harm(AdvisedMachines machines, LossCase setting) {
+    private void harm(AdvisedMachines machines, LossCase setting) throws IOException {
         List<Integer> harmed = setting.loss().nodes;
         machines.kill(harmed);
         switch (setting.loss().harm) {
@@ -140,6 +145,15 @@ final class LossTrial {
                             machines.run(node, "rm -r n%d; mv image%<d n%<d".formatted(node))
                                     .orThrow());
             case MOVED -> machines.move();
+            case DAMAGED_STORE, DAMAGED_LOG -> {
+                String kind =
+                        setting.loss().harm == Harm.DAMAGED_LOG
+                                ? "log_inprogress_N"
+                                : "db/MANIFEST-N";
+                for (int node : harmed) {
+                    var _ = machines.files(node).harm(kind, NodeFiles.Harm.FLIP);
+                }
+            }
         }
         if (!setting.restarted()) {
             return;

@@ -124,7 +124,9 @@ class OlderImagesTest {
     private static String adviceOfIntactMember(TestCluster cluster, NewerData newer) {
         String config = cluster.node(INTACT).config().toString();
         String advice =
-                Command.lattice(LIMIT, List.of("recover", "--config", config)).orThrow().out();
+                Command.lattice(LIMIT, List.of("recover", "--without=n1,n2", "--config", config))
+                        .orThrow()
+                        .out();
         assertThat(advice).containsPattern("n3 +stopped .* " + newer.revision() + " ");
         return advice;
     }

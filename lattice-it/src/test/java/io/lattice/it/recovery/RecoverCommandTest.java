@@ -95,7 +95,8 @@ class RecoverCommandTest {
         return Command.run(GrownCluster.LIMIT, List.of("sh", "-ec", line)).orThrow().out();
     }
 
-    /// Waits until `lattice recover` on a node offers exactly these choices, and returns its advice.
+    /// Waits until `lattice recover` on a node offers exactly these choices, and returns its advice. It names the nodes
+    /// that could not be read.
     private RecoveryAdvice advice(int node, Choice.Kind... kinds) {
         return advice(node, "", kinds);
     }
@@ -106,16 +107,20 @@ class RecoverCommandTest {
                 "the choices are " + List.of(kinds),
                 GrownCluster.LIMIT,
                 () -> {
-                    JsonFormat.parser()
-                            .merge(
-                                    lattice(
-                                                    "lattice recover --json "
-                                                            + options
-                                                            + "--config "
-                                                            + cluster.node(node).config())
-                                            .orThrow()
-                                            .out(),
-                                    advice.clear());
+                    ask(node, options, advice);
+                    if (advice.getUnreadNodesCount() > 0) {
+                        assertThat(advice.getChoicesList())
+                                .noneMatch(choice ->
+                                        choice.toString().contains("mv -t")
+                                                || choice.getKind() == GIVE_UP);
+                        ask(
+                                node,
+                                options
+                                        + "--without "
+                                        + String.join(",", advice.getUnreadNodesList())
+                                        + " ",
+                                advice);
+                    }
                     return advice.getChoicesList().stream()
                                     .map(Choice::getKind)
                                     .toList()
@@ -125,6 +130,12 @@ class RecoverCommandTest {
                 },
                 advice::toString);
         return advice.build();
+    }
+
+    private void ask(int node, String options, RecoveryAdvice.Builder advice) throws IOException {
+        String line =
+                "lattice recover --json " + options + "--config " + cluster.node(node).config();
+        JsonFormat.parser().merge(lattice(line).orThrow().out(), advice.clear());
     }
 
     private void follow(Choice choice) {
@@ -213,6 +224,12 @@ class RecoverCommandTest {
         String fingerprint =
                 "find %s -printf '%%p %%s %%T@\\n'".formatted(cluster.node(0).directory());
         String before = shell(fingerprint);
+        assertThat(
+                        lattice("lattice recover --without n2 --config " + cluster.node(0).config())
+                                .orThrow()
+                                .out())
+                .contains("Choice 1: Start", "the data of n3 could not be read", "--without n2,n3")
+                .doesNotContain("Choice 2");
         RecoveryAdvice advice = advice(0, START, FORCE);
 
         assertThat(shell(fingerprint)).isEqualTo(before);

@@ -280,7 +280,7 @@ class RecoveryPagesTest {
         assertThat(first.until("lattice status", "Group " + name + " has no leader"))
                 .contains("lattice recover");
         kept.until(
-                manual.open(RECOVER).next("lattice recover"),
+                adviceWithout(others),
                 "Force group %s from the copy on %s".formatted(name, kept.name()));
 
         onEach(group, manual.open(STOP_GROUP).next(Host.STOP));
@@ -417,7 +417,7 @@ class RecoveryPagesTest {
     void givingUpAGroupRestoresItsTenantsUnderTheirNames() {
         first.run("lattice backup now");
         Host.loseDisks(site.g2);
-        first.until(manual.open(RECOVER).next("lattice recover"), "Give group g2 up");
+        first.until(adviceWithout(site.g2), "Give group g2 up");
 
         Manual.Section steps = manual.open(GIVE_UP_GROUP);
         assertThat(first.run(steps.next("--lost"))).contains("acme");
@@ -488,6 +488,17 @@ class RecoveryPagesTest {
     }
 
     /// Returns the command in backticks that some output advises.
+    /// Returns both commands that ask for advice, with the names of some lost hosts.
+    private String adviceWithout(List<Host> lost) {
+        Manual.Section steps = manual.open(RECOVER);
+        return steps.next("lattice recover")
+                + "\n"
+                + steps.next("--without")
+                        .replace(
+                                "host2,host3",
+                                String.join(",", lost.stream().map(Host::name).toList()));
+    }
+
     private static String advice(String output, String start) {
         return find(output.replaceAll("\\s+", " "), "`(" + start + "[^`]*)`");
     }

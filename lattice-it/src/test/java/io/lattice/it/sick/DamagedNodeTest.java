@@ -13,6 +13,7 @@ import io.lattice.it.cluster.Command;
 import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.it.cluster.Tools;
+import io.lattice.proto.admin.UpdateGroupRequest;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
 import io.lattice.proto.etcdserverpb.MemberRemoveRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
@@ -116,6 +117,17 @@ class DamagedNodeTest {
         assertThat(cluster.awaitLeader()).isNotEqualTo(leader);
         assertUnhealthyButAlive(leader);
         put(leader, "relayed");
+        assertThat(okToStop("n1").orThrow().out()).contains("Node n1 can be stopped.");
+        Command.Result refused = okToStop("n2");
+        assertThat(refused.exit()).isEqualTo(1);
+        assertThat(refused.out()).contains("would keep only 1: n1 has a damaged store");
+        String advice =
+                Command.lattice(LIMIT, List.of("recover", "--config=" + cluster.node(1).config()))
+                        .orThrow()
+                        .out();
+        assertThat(advice)
+                .contains("has a damaged store, and a log up to entry", "--without n1")
+                .doesNotContain("Choice");
 
         cluster.kill(leader);
         cluster.startNode(leader);
@@ -145,7 +157,7 @@ class DamagedNodeTest {
 
     @Test
     void aSingleNodeServesOnlyTheKeysThatAreIntact() throws IOException {
-        cluster = CLUSTERS.plain("one", new LatticeKind(), 1);
+        cluster = CLUSTERS.plain("one", new LatticeKind(WITHOUT_REPAIR), 1);
         put(0, "key");
         Path table = damage(0);
         put(0, "other");
@@ -167,7 +179,15 @@ class DamagedNodeTest {
 
         assertThat(cluster.process(0).awaitExit(LIMIT)).isNotZero();
         assertThat(cluster.process(0).logText().lines().toList().getLast())
-                .contains(current + " is damaged", "docs/replace-a-disk.md");
+                .contains(current + " is damaged", "raft.self_repair is off", "lattice recover");
+
+        String config = "--config=" + cluster.node(0).config();
+        assertThat(Command.lattice(LIMIT, List.of("recover", config)).orThrow().out())
+                .contains(current + " is damaged", "Force group g1 from the copy on n1");
+        Command.lattice(LIMIT, List.of("force", config)).orThrow();
+        cluster.startAll();
+        assertThat(get(0, "key").getCount()).isEqualTo(1);
+        assertThat(get(0, "other").getCount()).isEqualTo(1);
     }
 
     @Test
@@ -195,8 +215,44 @@ class DamagedNodeTest {
     }
 
     @Test
+    void aLeavingMemberKeepsServingWhileTheRemainingOneIsDamaged() throws IOException {
+        GrownCluster grown = GrownCluster.start(CLUSTERS, "leaving", 2, 2, WITHOUT_REPAIR);
+        cluster = grown.cluster();
+        Path first = StoreFile.groupOf(cluster.node(0));
+        grown.createGroup("g2", 0, 1);
+        grown.createTenant("shop", "g2");
+        grown.put(0, "shop", "key", "value");
+        cluster.terminate(0);
+        for (Path group : FileTrees.list(first.getParent())) {
+            if (!group.equals(first)) {
+                StoreFile.EVENTS.flipIn(group.resolve("db"));
+            }
+        }
+        cluster.startNode(0);
+        awaitMetric(1, "lattice_damaged_stores{member=\"n1\"} 1");
+
+        var _ =
+                grown.admin(1)
+                        .updateGroup(
+                                UpdateGroupRequest.newBuilder()
+                                        .setName("g2")
+                                        .addNodes("n1")
+                                        .build());
+
+        assertThat(
+                        Command.lattice(
+                                        LIMIT,
+                                        List.of("recover", "--config=" + cluster.node(1).config()))
+                                .orThrow()
+                                .out())
+                .containsPattern("g2 +n2 +leads");
+        grown.put(1, "shop", "later", "value");
+        assertThat(grown.get(1, "shop", "key")).isEqualTo("value");
+    }
+
+    @Test
     void aSnapshotFailsRatherThanCarryDamage() throws IOException {
-        cluster = CLUSTERS.plain("snapshot", new LatticeKind(), 1);
+        cluster = CLUSTERS.plain("snapshot", new LatticeKind(WITHOUT_REPAIR), 1);
         put(0, "key");
         Path database = damage(0).getParent();
         cluster.terminate(0);
@@ -217,7 +273,11 @@ class DamagedNodeTest {
         Path backup = CLUSTERS.directory("backup");
         GrownCluster grown =
                 GrownCluster.start(
-                        CLUSTERS, "groups", 1, 1, "[backup]\nto = \"%s\"\n".formatted(backup));
+                        CLUSTERS,
+                        "groups",
+                        1,
+                        1,
+                        WITHOUT_REPAIR + "[backup]\nto = \"%s\"\n".formatted(backup));
         cluster = grown.cluster();
         Path groups = cluster.node(0).directory().resolve("data/groups");
         Path first = FileTrees.list(groups).getFirst();
@@ -307,6 +367,11 @@ class DamagedNodeTest {
         cluster.awaitReady(node);
         Await.until(
                 "the cluster is healthy", LIMIT, () -> !status().contains("PROBLEM"), this::status);
+    }
+
+    private Command.Result okToStop(String node) {
+        return Command.lattice(
+                LIMIT, List.of("node", "ok-to-stop", node, "--endpoints=" + cluster.endpoints()));
     }
 
     private String status() {

@@ -68,7 +68,7 @@ class LittleSpaceTest {
                     LIMIT,
                     () ->
                             status().contains(
-                                            "Its repair has failed, and will be tried again: the leader's checkpoint needs"),
+                                            "Its repair has failed, and will be tried again: the new store needs"),
                     this::status);
             assertThat(table).exists();
             long revision = put(leader, "while it waits", ByteString.EMPTY);

@@ -12,10 +12,8 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.MixedReleases;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
-import io.lattice.proto.etcdserverpb.HashKVRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.TxnRequest;
-import io.lattice.proto.mvccpb.KeyValue;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,8 +30,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -115,6 +111,7 @@ class RepairUnderLoadTest {
                         OLDER.isEmpty() ? kind : new MixedReleases(Path.of(OLDER), kind),
                         MEMBERS);
         fill();
+        fetchCheckpoints();
 
         assertThat(cases()).isNotEmpty();
         for (Case each : cases()) {
@@ -149,6 +146,19 @@ class RepairUnderLoadTest {
         }
     }
 
+    /// Lets the victims begin with a checkpoint. They would otherwise repair every table from their own logs.
+    private void fetchCheckpoints() {
+        for (int node : List.of(VICTIM, SECOND_VICTIM)) {
+            var _ =
+                    cluster.client(cluster.makeLeader(HEALTHY))
+                            .maintenance(LIMIT.toSeconds())
+                            .defragment(DefragmentRequest.getDefaultInstance());
+            cluster.kill(node);
+            cluster.wipe(node);
+            Clusters.restartEnded(cluster);
+        }
+    }
+
     private void play(Case played) throws Exception {
         Map<Integer, StoreFile> victims = new LinkedHashMap<>(Map.of(VICTIM, played.file()));
         if (played.mishap() == Mishap.SECOND_MEMBER_DAMAGED) {
@@ -157,7 +167,8 @@ class RepairUnderLoadTest {
         prepare(victims.keySet());
         cluster.makeLeader(played.leads() ? VICTIM : HEALTHY);
         long firstTerm = cluster.client(HEALTHY).status().getRaftTerm();
-        List<CheckingClient> clients = startClients();
+        CheckedLoad load = CheckedLoad.start(cluster, HEALTHY, LIMIT);
+        List<CheckingClient> clients = load.clients();
 
         damage(victims, played.mishap() != Mishap.NONE || MEGABYTES > SMALL_MEGABYTES_MAX);
         long foundNanos = System.nanoTime();
@@ -169,12 +180,10 @@ class RepairUnderLoadTest {
                     () -> has(victim, "repaired") && !has(victim, "damaged"));
         }
         Clusters.restartEnded(cluster);
-        awaitServingThemselves();
+        CheckedLoad.awaitServingThemselves(cluster, LIMIT);
         Duration taken = Duration.ofNanos(System.nanoTime() - foundNanos);
 
-        for (CheckingClient client : clients) {
-            client.stop();
-        }
+        load.stop();
         long elections = cluster.client(HEALTHY).status().getRaftTerm() - firstTerm;
         int errors = 0;
         for (int node = 0; node < MEMBERS; node++) {
@@ -185,7 +194,7 @@ class RepairUnderLoadTest {
                 errors += clients.get(node).errors().size();
             }
         }
-        int writes = assertSameData(clients);
+        int writes = load.assertSameData();
         System.out.printf(
                 "repair: %s: served %.1f s after the detection, with %d new terms, %d writes, %d errors through the others and %d through the damaged member%n",
                 played,
@@ -216,18 +225,7 @@ class RepairUnderLoadTest {
                 cluster.awaitReady(node);
             }
         }
-        awaitServingThemselves();
-    }
-
-    private List<CheckingClient> startClients() {
-        long next = cluster.client(HEALTHY).revision() + 1;
-        List<CheckingClient> clients =
-                IntStream.range(0, MEMBERS)
-                        .mapToObj(
-                                node -> new CheckingClient(cluster.client(node), "n" + node, next))
-                        .toList();
-        clients.forEach(CheckingClient::start);
-        return clients;
+        CheckedLoad.awaitServingThemselves(cluster, LIMIT);
     }
 
     /// Flips bits, and returns when each member has found its damage.
@@ -291,50 +289,6 @@ class RepairUnderLoadTest {
             }
         }
         return false;
-    }
-
-    private void awaitServingThemselves() {
-        for (int i = 0; i < MEMBERS; i++) {
-            var client = cluster.client(i);
-            await(
-                    "node " + i + " serves its own clients",
-                    () -> {
-                        client.channel().resetConnectBackoff();
-                        return client.linearizableProbe().getHeader().getMemberId()
-                                == client.status().getHeader().getMemberId();
-                    });
-        }
-    }
-
-    /// Compares the watchers' events, the acknowledged writes and the hashes, and returns the number of writes.
-    private int assertSameData(List<CheckingClient> clients) throws Exception {
-        long last = clients.get(HEALTHY).put("last");
-        List<KeyValue> history = clients.get(HEALTHY).eventsUpTo(last);
-        Map<Long, String> values =
-                history.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        KeyValue::getModRevision,
-                                        event -> event.getValue().toStringUtf8()));
-        assertThat(history).map(KeyValue::getModRevision).isSorted();
-        for (CheckingClient client : clients) {
-            assertThat(values).containsAllEntriesOf(client.acknowledged());
-            if (client != clients.get(HEALTHY)) {
-                assertThat(client.eventsUpTo(last)).isEqualTo(history);
-            }
-        }
-        Set<Integer> hashes = new HashSet<>();
-        for (int node = 0; node < MEMBERS; node++) {
-            var _ = cluster.client(node).linearizableProbe();
-            hashes.add(
-                    cluster.client(node)
-                            .maintenance(LIMIT.toSeconds())
-                            .hashKV(HashKVRequest.newBuilder().setRevision(last).build())
-                            .getHash());
-        }
-        assertThat(hashes).hasSize(1);
-        clients.forEach(CheckingClient::leave);
-        return history.size();
     }
 
     private Path group(int node) throws IOException {

@@ -8,6 +8,7 @@ public final class DirectoryException extends RuntimeException {
     private enum Kind {
         REMOVED_NODE,
         OTHER_CLUSTER,
+        DAMAGED_LOG,
         OTHER
     }
 
@@ -30,6 +31,15 @@ public final class DirectoryException extends RuntimeException {
     /// Returns the exception for directories of a group that was founded again without them.
     public static DirectoryException ofOtherCluster(String message) {
         return new DirectoryException(message, Kind.OTHER_CLUSTER);
+    }
+
+    /// Returns the exception for a Raft log that is damaged or gone.
+    public static DirectoryException ofDamagedLog(String message) {
+        return new DirectoryException(message, Kind.DAMAGED_LOG);
+    }
+
+    public boolean isOfDamagedLog() {
+        return kind == Kind.DAMAGED_LOG;
     }
 
     /// Returns whether the node was removed from the cluster, which no longer needs its data.

@@ -13,6 +13,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -74,14 +75,19 @@ public final class LogRepair {
         }
         long known = KnownIndex.read(current);
         List<Segment> segments = withoutGaps(mended(segments(current), known), covered);
-        LogExtent extent = LogExtent.NONE;
+        LogExtent extent = new LogExtent(-1, -1, known);
         for (Segment segment : segments) {
             extent = extent.and(segment.first(), segment.last());
         }
         if (Math.max(extent.last(), covered) < known) {
             throw damaged(
-                    "the log in %s ends at entry %d, although it once reached entry %d"
-                            .formatted(current, extent.last(), known));
+                    "the log in %s %s, although it once reached entry %d"
+                            .formatted(
+                                    current,
+                                    extent.isEmpty()
+                                            ? "has no entries"
+                                            : "ends at entry " + extent.last(),
+                                    known));
         }
         if (!segments.isEmpty() && segments.getLast().open() && extent.last() > known) {
             rewrite(segments.getLast().path());
@@ -109,6 +115,30 @@ public final class LogRepair {
                 FileTrees.sync(current);
             }
         }
+    }
+
+    /// Returns whether the files of an open log lack some entries, by their names and by the open segment's header.
+    ///
+    /// @param first supplies the first entry to look for. It is asked after the listing, because the log may be purged
+    static boolean lacks(Path current, LongSupplier first, long last) throws IOException {
+        List<Segment> segments = FileTrees.exists(current) ? segments(current) : List.of();
+        long next = first.getAsLong();
+        for (Segment segment : segments) {
+            if (next <= last && segment.first() <= next) {
+                if (segment.open()) {
+                    return !SegmentScan.hasHeader(segment.path());
+                }
+                next = Math.max(next, segment.last() + 1);
+            }
+        }
+        return next <= last;
+    }
+
+    static void deleteSegments(Path current) throws IOException {
+        for (Segment segment : segments(current)) {
+            Files.delete(segment.path());
+        }
+        FileTrees.sync(current);
     }
 
     /// Replaces a segment by a synced copy.
@@ -141,6 +171,10 @@ public final class LogRepair {
             Segment segment = found.get(i);
             boolean newest = i == found.size() - 1;
             if (!segment.open()) {
+                // Ratis would delete such a file.
+                if (Files.size(segment.path()) <= SegmentScan.HEADER_BYTES) {
+                    throw damaged(segment.path() + " is damaged: it has no entries");
+                }
                 mended.add(segment);
                 continue;
             }
@@ -213,7 +247,7 @@ public final class LogRepair {
     }
 
     static DirectoryException damaged(String what) {
-        return new DirectoryException(
+        return DirectoryException.ofDamagedLog(
                 what + ". This node may have lost acknowledged writes. " + DamagedFile.PROCEDURE);
     }
 }

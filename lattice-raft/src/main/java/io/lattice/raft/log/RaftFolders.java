@@ -1,12 +1,15 @@
 package io.lattice.raft.log;
 
 import io.lattice.statemachine.raft.CommittedConfiguration;
+import io.lattice.statemachine.raft.LogExtent;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +40,24 @@ public final class RaftFolders {
     /// Returns whether a configuration is stored beside the log.
     public boolean hasConfiguration() throws IOException {
         return FileTrees.exists(new CommittedConfiguration(log()).file());
+    }
+
+    /// Throws if the stored configuration is gone, and the log's own were purged. The member would fall back to the
+    /// group's founders, and could elect itself beside the real leader.
+    ///
+    /// @param covered the index up to which a checkpoint covers all entries, or -1
+    public void requireMembers(LogExtent found, long covered) throws IOException {
+        CommittedConfiguration stored = new CommittedConfiguration(log());
+        // The log of a restored state begins with entry 1.
+        boolean purged = found.isEmpty() ? covered > 0 : found.first() > 1;
+        if (!purged || !hasLog() || stored.read() != null) {
+            return;
+        }
+        AtomicBoolean logged = new AtomicBoolean();
+        LogEntries.read(log(), entry -> logged.compareAndSet(false, entry.hasConfigurationEntry()));
+        if (!logged.get()) {
+            throw DamagedFile.refusal(stored.file(), "it is missing or empty");
+        }
     }
 
     /// Moves the log to the folder `log` in a directory, and leaves behind an empty log with the

@@ -1,7 +1,10 @@
 package io.lattice.raft.log;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// The result of scanning an open segment of Ratis' log after a crash. The scan finds the end of
@@ -73,6 +76,13 @@ record SegmentScan(long records, int end, boolean torn) {
             if (bytes.get(position) != HEADER.charAt(position)) {
                 throw damaged(segment, position, "the header is not that of a Raft log");
             }
+        }
+    }
+
+    static boolean hasHeader(Path segment) throws IOException {
+        try (InputStream in = Files.newInputStream(segment)) {
+            return HEADER.equals(
+                    new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1));
         }
     }
 

@@ -173,6 +173,10 @@ public final class Founders implements AutoCloseable {
         return group(group).logMade();
     }
 
+    List<UUID> groupsWithLog() {
+        return groups.keySet().stream().filter(this::isLogMade).toList();
+    }
+
     /// Records that a log exists, unless that is already recorded.
     public void noteLogMade(UUID group) throws IOException {
         if (!isLogMade(group)) {
@@ -222,6 +226,16 @@ public final class Founders implements AutoCloseable {
         if (isFetching(group)) {
             store(group, group(group).with(Progress.SETTLED));
         }
+    }
+
+    /// Replaces the node's identity in one write. The new one has to join the given groups. This object is closed.
+    synchronized void passOn(Map<String, String> successor, List<UUID> ids) throws IOException {
+        Map<UUID, Group> passed = new TreeMap<>(groups);
+        for (UUID id : ids) {
+            passed.put(id, new Group(List.of(), publicId(id), logId(id), false, Progress.FETCHING));
+        }
+        closed = true;
+        new Founders(file, successor, new Properties()).store(passed);
     }
 
     private void store(UUID id, Group group) throws IOException {

@@ -10,6 +10,7 @@ import io.lattice.raft.peer.StrayCalls;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
 import java.time.Duration;
@@ -148,7 +149,7 @@ public final class GroupOpener {
         Founders known = identity.founders();
         GroupSettings entered = group.get();
         if (!hasLog && known.isLogMade(entered.id())) {
-            throw new DirectoryException(missingLog(entered));
+            throw missingLog(entered);
         }
         RaftFolders folders = new RaftFolders(settings.walDirectory(), entered.id());
         if (!hasLog) {
@@ -183,17 +184,19 @@ public final class GroupOpener {
         }
     }
 
-    private String missingLog(GroupSettings entered) throws IOException {
-        return RestoredState.isAnyWaiting(settings.dataDirectory())
-                ? "--force-new-cluster was interrupted, and the data is still in %s. Start with --force-new-cluster again."
-                        .formatted(settings.dataDirectory())
-                : "the Raft log of %s in group %s is gone from %s. This member may have voted, so it must not start with an empty log. Put the log back if you can. Otherwise, if other members have the data, move %s and %s aside to rejoin as a new member. If none has, start with --force-new-cluster to serve the data in this node's store."
+    private DirectoryException missingLog(GroupSettings entered) throws IOException {
+        if (RestoredState.isAnyWaiting(settings.dataDirectory())) {
+            return new DirectoryException(
+                    "--force-new-cluster was interrupted, and the data is still in %s. Start with --force-new-cluster again."
+                            .formatted(settings.dataDirectory()));
+        }
+        return DirectoryException.ofDamagedLog(
+                "the Raft log of %s in group %s, or its file raft-meta, is gone from %s. This member may have voted, so it must not start with an empty log. %s"
                         .formatted(
                                 self(),
                                 entered.name(),
                                 settings.walDirectory(),
-                                settings.walDirectory(),
-                                settings.dataDirectory());
+                                DamagedFile.PROCEDURE));
     }
 
     private void takeRestored(GroupSettings entered) throws IOException {
@@ -220,7 +223,7 @@ public final class GroupOpener {
             return OptionalLong.empty();
         }
         try (PeerClients configured = configuredClients()) {
-            Formation formation = formation(configured);
+            Formation formation = formation(configured, group);
             Optional<Formation.Gone> gone = formation.gone();
             if (gone.isEmpty()) {
                 return OptionalLong.empty();
@@ -242,13 +245,16 @@ public final class GroupOpener {
             // the leaving one.
             if (gone.get().reply().getRemoved()
                     || (left.fixed() && addressOf(settings.nodeId()) == null)) {
-                throw DirectoryException.ofRemovedNode(
-                        "%s was removed from the cluster (etcdctl member remove). To add it again as a new member, first move %s and %s aside."
-                                .formatted(
-                                        self(), settings.walDirectory(), settings.dataDirectory()));
+                throw removal(settings, self());
             }
             return OptionalLong.of(gone.get().leader().getPublicId());
         }
+    }
+
+    static DirectoryException removal(NodeSettings settings, String raftId) {
+        return DirectoryException.ofRemovedNode(
+                "%s was removed from the cluster (etcdctl member remove). To add it again as a new member, first move %s and %s aside."
+                        .formatted(raftId, settings.walDirectory(), settings.dataDirectory()));
     }
 
     /// Describes why the other nodes' log is not known to continue this node's; empty if it does.
@@ -267,15 +273,18 @@ public final class GroupOpener {
 
     private Formation.Entry entry() throws InterruptedException {
         List<String> alone = List.of(self());
+        boolean joins = identity.founders().isFetching(group.get().id());
         // The node may be the sole founder only according to its records. The other members are
         // then configured for an existing group, and join.
-        if ((isAlone() && guard == null)
+        if ((isAlone() && guard == null && !joins)
                 || identity.founders().of(group.get().id()).equals(alone)) {
             return new Formation.Entry(alone, origin.publicId(group.get().id(), alone, List.of()));
         }
         try (PeerClients configured = configuredClients()) {
             guarded = guard != null;
-            return formation(configured).entry(guard);
+            // A node that has begun to join knows that the group exists.
+            return formation(configured, joins ? () -> group.get().asExisting() : group)
+                    .entry(guard);
         }
     }
 
@@ -348,10 +357,10 @@ public final class GroupOpener {
                 electionTimeoutMax);
     }
 
-    private Formation formation(PeerClients configured) {
+    private Formation formation(PeerClients configured, Supplier<GroupSettings> wanted) {
         return new Formation(
                 settings,
-                group,
+                wanted,
                 new GroupSender(groupId, configured),
                 self(),
                 electionTimeoutMax,

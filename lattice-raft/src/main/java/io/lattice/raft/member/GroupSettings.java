@@ -79,6 +79,10 @@ public record GroupSettings(
                 durability);
     }
 
+    GroupSettings asExisting() {
+        return new GroupSettings(name, id, peers, listeners, fixed, true, unanimous, durability);
+    }
+
     /// Returns a member's Raft address as "host:port"; empty if the node is not a member.
     String addressOf(String nodeId) {
         return members().stream()

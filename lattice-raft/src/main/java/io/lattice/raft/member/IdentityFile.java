@@ -3,6 +3,7 @@ package io.lattice.raft.member;
 import io.lattice.raft.files.PropertiesFiles;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.HeldDirectory;
 import java.io.IOException;
@@ -63,6 +64,27 @@ record IdentityFile(List<Path> directories) {
 
     static @Nullable Properties read(Path directory) throws IOException {
         return PropertiesFiles.read(directory.resolve(NAME));
+    }
+
+    /// Returns whether a directory has the file, and it is not damaged.
+    static boolean isIntactIn(Path directory) throws IOException {
+        try {
+            Properties content = FileTrees.isDirectory(directory) ? read(directory) : null;
+            return content != null && content.containsKey(RaftIdentity.RAFT_ID);
+        } catch (DamagedFile.RefusedException _) {
+            return false;
+        }
+    }
+
+    /// Copies the file of one directory into the other, and says so in a sentence.
+    String restoreFrom(Path intact) throws IOException {
+        Path target = directories.get(1 - directories.indexOf(intact)).resolve(NAME);
+        FileTrees.replace(
+                target,
+                Files.readAllBytes(intact.resolve(NAME)),
+                target.resolveSibling(SCRATCH_NAME));
+        return "%s was damaged or missing, and has been restored from its copy in %s. Check this node's disk."
+                .formatted(target, intact);
     }
 
     /// Adds the checksum to the files of an earlier version.

@@ -3,7 +3,6 @@ package io.lattice.raft.member;
 import io.lattice.proto.peer.ProbeReply;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.log.LogEntries;
-import io.lattice.raft.log.LogRepair;
 import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.peer.GroupSender;
 import io.lattice.raft.peer.PeerClients;
@@ -51,11 +50,13 @@ import org.slf4j.LoggerFactory;
 ///
 /// @param groups all groups of which this node is a configured member
 /// @param tls the TLS settings of the Raft ports; null for plain text
+/// @param salvages whether to accept a log that is damaged or gone, and to lose the entries from the damage on
 public record LoneCluster(
         NodeSettings settings,
         List<GroupSettings> groups,
         @Nullable PeerTls tls,
-        Duration electionTimeoutMax) {
+        Duration electionTimeoutMax,
+        boolean salvages) {
     private static final Logger LOG = LoggerFactory.getLogger(LoneCluster.class);
 
     /// The number of probe rounds. A node on a busy machine may miss one probe, and treating it as
@@ -208,7 +209,11 @@ public record LoneCluster(
             throws IOException {
         RaftFolders folders = new RaftFolders(settings.walDirectory(), group.id());
         folders.discardHalfMade(former.founders().isLogMade(group.id()));
-        var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store(group)));
+        LogEntries log =
+                LogEntries.of(
+                        folders.log(),
+                        LatticeStateMachine.checkpointIndex(store(group)),
+                        former.founders().isLogMade(group.id()));
         RestoredState state = group.restoredState(settings);
         // Either the node was joining with a restored state, or an interrupted attempt has copied
         // the state and moved the log aside.
@@ -218,6 +223,11 @@ public record LoneCluster(
                     group.name());
             return;
         }
+        if (log.isDamaged() && !salvages) {
+            throw new DirectoryException(
+                    "%s. This node was not forced. `lattice recover` shows how much of its data can still be read. If no other copy has more, run `lattice force --allow-corrupt`, which keeps only that."
+                            .formatted(log.damage()));
+        }
         // The node may have run since an interrupted attempt made a copy.
         state.discard();
         LogPosition end =
@@ -225,11 +235,7 @@ public record LoneCluster(
                         RestoredState.forcedOrigin(),
                         database ->
                                 OfflineState.copyWhole(
-                                        store(group),
-                                        options,
-                                        sink -> LogEntries.read(folders.log(), sink),
-                                        database,
-                                        check));
+                                        store(group), options, log, database, check));
         LOG.warn(
                 "forcing a new cluster from the data that {} has of group {}, up to log entry {}{}",
                 former.raftId(),

@@ -15,6 +15,7 @@ import io.lattice.raft.ratis.MemberSet;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.ratis.RatisCalls;
 import io.lattice.raft.read.ReadIndex;
+import io.lattice.raft.write.Voters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -262,6 +263,37 @@ public final class Membership {
                         .moveTo(successor)
                         .thenAccept(done -> failedNanos = done ? null : Long.valueOf(now));
         return true;
+    }
+
+    /// Finds out whether the group can do without a member's vote and data. This node must prove that it leads. The
+    /// other voters must form a majority that has intact stores, and all entries that were committed before the call.
+    public void confirmDispensable(String raftId, Duration timeout, Consumer<Boolean> callback) {
+        readIndex.confirmLeadership(
+                System.nanoTime() + timeout.toNanos(),
+                index -> {
+                    if (index.isEmpty()) {
+                        callback.accept(false);
+                        return;
+                    }
+                    Voters voters = view.voters();
+                    Set<String> others = voters.all();
+                    others.remove(raftId);
+                    var _ =
+                            conditions
+                                    .ask(others, CONDITION_NANOS)
+                                    .thenApply(asked -> upToDate(asked, index.getAsLong()))
+                                    .thenApply(voters::isMajority)
+                                    .thenAccept(callback);
+                });
+    }
+
+    private List<String> upToDate(Map<String, MemberCondition> asked, long index) {
+        return Maps.filterValues(asked, MemberCondition::canLead).keySet().stream()
+                .filter(id ->
+                        id.equals(view.raftId())
+                                ? view.flushedIndex() >= index
+                                : leadership.hasStored(id, index))
+                .toList();
     }
 
     /// Responds to a node that asks whether it is permanently out of the group. Confirming that

@@ -1,10 +1,13 @@
 package io.lattice.raft.member;
 
 import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.log.RaftFolders;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.statemachine.backup.RestoredState;
+import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +28,7 @@ import java.util.function.BiConsumer;
 /// Both directories are locked against a second process for as long as this object is open.
 /// Thread-safe.
 public final class RaftIdentity implements AutoCloseable {
-    private static final String RAFT_ID = "raft_id";
+    static final String RAFT_ID = "raft_id";
     private static final String CLUSTER = "cluster_id";
 
     private final DirectoryLocks locks;
@@ -80,6 +83,51 @@ public final class RaftIdentity implements AutoCloseable {
                 Map.of(RAFT_ID, raftId, CLUSTER, settings.clusterId().toString());
         try (Founders founders = new Founders(file, identity, new Properties())) {
             founders.noteAlone(groups, raftId);
+        }
+    }
+
+    /// Gives the node a fresh identity, which has to join the given groups. This object is of no further use.
+    void passOn(NodeSettings settings, List<UUID> groups) throws IOException {
+        String successor = RaftId.random(settings.nodeId()).toString();
+        founders.passOn(
+                Map.of(RAFT_ID, successor, CLUSTER, settings.clusterId().toString()), groups);
+    }
+
+    /// Returns whether a data directory belongs to another cluster than the one with an id.
+    public static boolean isOfOtherCluster(Path directory, UUID clusterId) throws IOException {
+        Properties stored = IdentityFile.read(directory);
+        return stored != null && !clusterId.toString().equals(stored.getProperty(CLUSTER));
+    }
+
+    /// Replaces a damaged or missing identity file by the intact one of the node's other directory. It does so only if both
+    /// directories hold a group that the intact file names, so an empty volume is never taken for the node's.
+    ///
+    /// @return what was done, as a sentence; empty if nothing was
+    /// @throws DirectoryException if a directory is in use
+    public static Optional<String> repair(Path dataDirectory, Path walDirectory)
+            throws IOException {
+        List<Path> directories = List.of(dataDirectory, walDirectory);
+        List<Path> intact = new ArrayList<>();
+        for (Path directory : directories) {
+            if (IdentityFile.isIntactIn(directory)) {
+                intact.add(directory);
+            }
+        }
+        if (intact.size() != 1) {
+            return Optional.empty();
+        }
+        try (Founders records = Founders.read(intact.getFirst())) {
+            if (records.groupsWithLog().stream()
+                    .noneMatch(group ->
+                            FileTrees.existsUnchecked(
+                                            GroupSettings.storeDirectory(dataDirectory, group))
+                                    && FileTrees.existsUnchecked(
+                                            new RaftFolders(walDirectory, group).log()))) {
+                return Optional.empty();
+            }
+        }
+        try (DirectoryLocks _ = DirectoryLocks.take(directories)) {
+            return Optional.of(new IdentityFile(directories).restoreFrom(intact.getFirst()));
         }
     }
 

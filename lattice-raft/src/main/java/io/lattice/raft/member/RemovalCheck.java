@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.jspecify.annotations.Nullable;
 
 /// Decides whether to believe a leader that does not have this node among its members. That is a removal only if the
 /// leader's log continues this node's. A group that was bootstrapped again, or put back from images older than this node's
@@ -25,7 +26,15 @@ record RemovalCheck(
     ///
     /// @param leader the probe response of the node that has sent the reply
     Optional<String> difference(LeaveReply reply, ProbeReply leader) throws IOException {
-        LogEntryProto members = new CommittedConfiguration(logFolder).read();
+        return difference(reply, leader, new CommittedConfiguration(logFolder).read());
+    }
+
+    /// Does the same without reading the stored configuration, which may be damaged.
+    ///
+    /// @param members that configuration, or null
+    Optional<String> difference(
+            LeaveReply reply, ProbeReply leader, @Nullable LogEntryProto members)
+            throws IOException {
         // The known index lags, so it can show that there is data, but never that there is none.
         long reached =
                 Math.max(KnownIndex.read(logFolder), members == null ? -1 : members.getIndex());

@@ -1,22 +1,28 @@
 package io.lattice.raft.member;
 
 import io.lattice.raft.log.DirectoryException;
-import io.lattice.raft.log.KnownIndex;
 import io.lattice.raft.log.LogEntries;
-import io.lattice.raft.log.LogRepair;
 import io.lattice.raft.log.RaftFolders;
+import io.lattice.raft.log.TermFile;
 import io.lattice.raft.peer.RaftId;
 import io.lattice.statemachine.raft.CommittedConfiguration;
 import io.lattice.statemachine.raft.LatticeStateMachine;
+import io.lattice.statemachine.raft.LogExtent;
 import io.lattice.statemachine.raft.OfflineState;
+import io.lattice.statemachine.raft.StoreRepair;
+import io.lattice.statemachine.storage.DamagedFile;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -27,9 +33,22 @@ import org.jspecify.annotations.Nullable;
 /// What the directories of a stopped node hold of one Raft group.
 ///
 /// @param addresses the Raft addresses of the members, by node id
-/// @param pending whether the data is restored or forced, and has no log yet
-public record StoppedMember(long logId, Map<String, String> addresses, boolean pending) {
-    private static final StoppedMember PENDING = new StoppedMember(0, Map.of(), true);
+/// @param pending whether no state was read: it is restored or forced and has no log yet, or it is too damaged
+/// @param lastIndex the index of the log's last entry, or -1
+/// @param damage null if the member's files are intact
+public record StoppedMember(
+        long logId,
+        Map<String, String> addresses,
+        boolean pending,
+        long lastIndex,
+        @Nullable Damage damage) {
+    private static final StoppedMember PENDING = new StoppedMember(0, Map.of(), true, -1, null);
+
+    /// What is wrong with a member's files.
+    ///
+    /// @param mayRepair whether the member can still vote, and was not repaired within the last day
+    /// @param inLog whether entries of the log could not be read
+    public record Damage(String finding, boolean mayRepair, boolean inLog) {}
 
     /// Reads a member as a start would, but in a temporary copy. Returns null if the node has no data of the group,
     /// or was still fetching it.
@@ -59,7 +78,8 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
             if (group.restoredState(node).isWaiting()) {
                 return PENDING;
             }
-            return FileTrees.exists(group.storeDirectory(node.dataDirectory()))
+            return (FileTrees.exists(group.storeDirectory(node.dataDirectory()))
+                                    || founders.isLogMade(group.id()))
                             && !founders.isFetching(group.id())
                     ? replay(
                             node,
@@ -80,15 +100,19 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
                         e);
             }
             DirectoryException renamed =
-                    new DirectoryException(
-                            String.valueOf(e.getMessage())
-                                    .replace(data.toString(), node.dataDirectory().toString())
-                                    .replace(wal.toString(), node.walDirectory().toString()));
+                    new DirectoryException(describe(e.getMessage(), copy, node));
             renamed.addSuppressed(e);
             throw renamed;
         } finally {
             FileTrees.delete(scratch);
         }
+    }
+
+    /// Puts the node's paths in the place of those of its temporary copy.
+    private static String describe(@Nullable String message, NodeSettings copy, NodeSettings node) {
+        return String.valueOf(message)
+                .replace(copy.dataDirectory().toString(), node.dataDirectory().toString())
+                .replace(copy.walDirectory().toString(), node.walDirectory().toString());
     }
 
     private static RaftIdentity copyIdentity(NodeSettings node, NodeSettings copy)
@@ -109,18 +133,52 @@ public record StoppedMember(long logId, Map<String, String> addresses, boolean p
         RaftFolders folders = new RaftFolders(copy.walDirectory(), group.id());
         OfflineState.shadow(group.storeDirectory(node.dataDirectory()), store);
         OfflineState.shadow(new RaftFolders(node.walDirectory(), group.id()).log(), folders.log());
-        if (!folders.hasLog() && founders.isLogMade(group.id())) {
-            throw new DirectoryException(
-                    "the Raft log of group %s is gone from %s"
-                            .formatted(group.name(), node.walDirectory()));
+        long covered = LatticeStateMachine.checkpointIndex(store);
+        LogEntries log = LogEntries.of(folders.log(), covered, founders.isLogMade(group.id()));
+        LogExtent extent = log.extent();
+        List<DamagedFileException> found = new ArrayList<>();
+        boolean unread = false;
+        try {
+            OfflineState.replay(
+                    store,
+                    log,
+                    extent.committed(),
+                    state -> {
+                        Optional.ofNullable(state.damage()).ifPresent(found::add);
+                        reader.accept(state);
+                    });
+        } catch (DamagedFileException e) {
+            found.add(e);
+            unread = true;
         }
-        var _ = LogRepair.run(folders.log(), LatticeStateMachine.checkpointIndex(store));
-        OfflineState.replay(
-                store,
-                sink -> LogEntries.read(folders.log(), sink),
-                KnownIndex.read(folders.log()),
-                reader);
-        return new StoppedMember(founders.logId(group.id()), addresses(folders), false);
+        Damage damage = null;
+        if (!found.isEmpty()) {
+            String finding =
+                    "%s is damaged (%s)"
+                            .formatted(found.getFirst().file(), found.getFirst().finding());
+            boolean repeated =
+                    StoreRepair.wasRepairedRecently(group.storeDirectory(node.dataDirectory()));
+            damage = new Damage(describe(finding, copy, node), !repeated, false);
+        }
+        Map<String, String> addresses = Map.of();
+        try {
+            addresses = addresses(folders);
+            if (!log.isDamaged()) {
+                folders.requireMembers(extent, covered);
+            }
+            new TermFile(folders.log()).verify();
+            if (!folders.hasLog() && founders.isLogMade(group.id())) {
+                // A member deletes that file when it loses segments that it has acknowledged.
+                damage = new Damage("the file raft-meta is gone from its Raft log", false, true);
+            }
+        } catch (DamagedFile.RefusedException e) {
+            damage = new Damage(describe(e.getMessage(), copy, node), false, false);
+        }
+        if (log.isDamaged()) {
+            damage = new Damage(describe(log.damage(), copy, node), false, true);
+        }
+        return new StoppedMember(
+                founders.logId(group.id()), addresses, unread, extent.last(), damage);
     }
 
     /// Returns the id of the log that a node has or fetches, or nothing if it has never entered the group.

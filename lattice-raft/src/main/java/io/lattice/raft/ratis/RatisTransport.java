@@ -56,7 +56,7 @@ record RatisTransport(
     private AppendEntriesReplyProto respond(
             AppendEntriesRequestProto request, AppendEntriesReplyProto response) {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
-        return machines.apply(group).repair().respond(request, response);
+        return machines.apply(group).repair().respond(response);
     }
 
     /// The RPC type that selects this transport. Ratis loads it by its class name.

@@ -100,8 +100,7 @@ final class SerializedAppends {
     /// The queue of each group that is appending.
     private final Map<RaftGroupId, Turns> busy = new HashMap<>();
 
-    /// Has the last word on the response to a heartbeat, or to a request that begins with the log's first
-    /// entry. Must not block.
+    /// Has the last word on the response to a heartbeat. Must not block.
     @FunctionalInterface
     interface Responder {
         AppendEntriesReplyProto respond(
@@ -294,7 +293,7 @@ final class SerializedAppends {
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
             throws IOException {
         CompletableFuture<AppendEntriesReplyProto> reply = appendInTurn(request);
-        return request.getEntriesCount() == 0 || request.getEntries(0).getIndex() == 0
+        return request.getEntriesCount() == 0
                 ? reply.thenApply(response -> responder.respond(request, response))
                 : reply;
     }

@@ -253,7 +253,9 @@ class LogPowerCutTest {
                     .hasMessageContaining("is damaged");
             assertThat(Files.readAllBytes(segment)).isEqualTo(bytes);
         } else {
-            assertThat(LogRepair.run(log, -1)).isEqualTo(new LogExtent(0, 1));
+            assertThat(LogRepair.run(log, -1))
+                    .extracting(LogExtent::first, LogExtent::last)
+                    .containsExactly(0L, 1L);
         }
     }
 
@@ -267,6 +269,8 @@ class LogPowerCutTest {
         assertThatThrownBy(() -> LogRepair.run(log, 999))
                 .isInstanceOf(DirectoryException.class)
                 .hasMessageContaining("ends at entry 1, although it once reached entry 1000");
-        assertThat(LogRepair.run(log, 1_000)).isEqualTo(new LogExtent(0, 1));
+        assertThat(LogRepair.run(log, 1_000))
+                .extracting(LogExtent::first, LogExtent::last)
+                .containsExactly(0L, 1L);
     }
 }

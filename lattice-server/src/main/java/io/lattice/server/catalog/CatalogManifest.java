@@ -37,6 +37,8 @@ import org.slf4j.LoggerFactory;
 /// The node serves by its last copy for any time, because the fence makes outdated routing harmless.
 /// A catalog that lacks changes of that copy never replaces it. Thread-safe.
 public final class CatalogManifest implements ManifestSource {
+    static final String FILE = "CATALOG";
+
     private static final Logger LOG = LoggerFactory.getLogger(CatalogManifest.class);
     private static final String FIRST = StandaloneManifest.GROUP;
 
@@ -110,7 +112,7 @@ public final class CatalogManifest implements ManifestSource {
     }
 
     private static CheckedFile<CatalogCopy> fileIn(Path dataDirectory) {
-        return new CheckedFile<>(dataDirectory.resolve("CATALOG"), CatalogCopy.parser());
+        return new CheckedFile<>(dataDirectory.resolve(FILE), CatalogCopy.parser());
     }
 
     static CatalogDocuments parse(CatalogCopy copy, CatalogDocuments earlier) throws IOException {

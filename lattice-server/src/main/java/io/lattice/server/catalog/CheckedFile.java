@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,9 +26,7 @@ record CheckedFile<M extends Message>(Path file, Parser<M> parser) {
         ByteString bytes = ByteString.copyFrom(stored);
         ByteString content = bytes.substring(0, Math.max(0, bytes.size() - HASH_BYTES));
         if (!withHash(content).equals(bytes)) {
-            throw new IOException(
-                    file
-                            + " is damaged. Delete it, and the node will fetch it from group g1 again.");
+            throw DamagedFile.mismatch(file);
         }
         return parser.parseFrom(content);
     }

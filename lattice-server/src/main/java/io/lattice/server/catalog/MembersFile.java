@@ -1,7 +1,9 @@
 package io.lattice.server.catalog;
 
+import com.google.common.primitives.Longs;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.raft.files.PropertiesFiles;
+import io.lattice.statemachine.storage.DamagedFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +18,7 @@ import java.util.TreeSet;
 /// member list is in the replicated state, which becomes readable only after the Raft group has
 /// been opened. Not thread-safe.
 public record MembersFile(Path directory) {
-    private static final String NAME = "MEMBERS";
+    static final String NAME = "MEMBERS";
 
     // These keys cannot be the id of a node, since they contain a space.
     private static final String INDEX = "log index";
@@ -52,9 +54,8 @@ public record MembersFile(Path directory) {
             } else if (place.startsWith(LISTENER)) {
                 listeners.add(new Manifest.Replica(node, place.substring(LISTENER.length())));
             } else {
-                throw new IOException(
-                        "%s: invalid entry %s=%s: expected \"%sHOST:PORT\" or \"%sHOST:PORT\". Correct it, or delete the file to make the node use cluster.peers."
-                                .formatted(file, node, place, VOTER, LISTENER));
+                throw DamagedFile.refusal(
+                        file, "it has an entry that is neither a voter nor a learner");
             }
         }
         return voters.isEmpty()
@@ -65,14 +66,11 @@ public record MembersFile(Path directory) {
     /// Removes the log index from the file's properties and returns it.
     private static long index(Path file, Properties stored) throws IOException {
         Object index = stored.remove(INDEX);
-        try {
-            return index == null ? 0 : Long.parseLong(index.toString());
-        } catch (NumberFormatException e) {
-            throw new IOException(
-                    "%s: invalid entry %s=%s: expected a number. Correct it, or delete the file to make the node use cluster.peers."
-                            .formatted(file, INDEX, index),
-                    e);
+        Long parsed = index == null ? Long.valueOf(0) : Longs.tryParse(index.toString());
+        if (parsed == null) {
+            throw DamagedFile.refusal(file, "its log index is not a number");
         }
+        return parsed;
     }
 
     /// Replaces the content of the file.

@@ -28,6 +28,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// The file `LISTED` holds an [AccessDocument], whose `shared` has every listed identity. Thread-safe.
 public final class SeenIdentities {
+    static final String FILE = "LISTED";
+
     private static final Logger LOG = LoggerFactory.getLogger(SeenIdentities.class);
 
     /// Beyond this number, the oldest revocations are forgotten.
@@ -64,7 +66,7 @@ public final class SeenIdentities {
     }
 
     private static CheckedFile<AccessDocument> fileIn(Path dataDirectory) {
-        return new CheckedFile<>(dataDirectory.resolve("LISTED"), AccessDocument.parser());
+        return new CheckedFile<>(dataDirectory.resolve(FILE), AccessDocument.parser());
     }
 
     /// Returns the identities that were listed when the node of a data directory last ran.

@@ -41,6 +41,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe. After the first round, it runs on a virtual thread.
 public final class StaleCopies implements AutoCloseable {
+    static final String FILE = "COMPARED";
+
     private static final Logger LOG = LoggerFactory.getLogger(StaleCopies.class);
     private static final String FIRST = StandaloneManifest.GROUP;
     private static final Duration PAUSE = Duration.ofMillis(500);
@@ -92,7 +94,7 @@ public final class StaleCopies implements AutoCloseable {
             Blocking.Work<Boolean> readsCatalog,
             GroupCalls groups)
             throws IOException {
-        this.file = new CheckedFile<>(dataDirectory.resolve("COMPARED"), ComparedLogs.parser());
+        this.file = new CheckedFile<>(dataDirectory.resolve(FILE), ComparedLogs.parser());
         this.manifests = manifests;
         this.readsCatalog = readsCatalog;
         this.groups = groups;

@@ -176,7 +176,7 @@ public final class DataFolder {
         if (FileTrees.isFile(database) && isNote(database)) {
             Files.delete(database);
         }
-        if (!FileTrees.exists(database)) {
+        if (!FileTrees.isFile(database) && !FileTrees.exists(database.resolve(NOTE_FILE))) {
             FileTrees.createPrivateDirectory(home);
             FileTrees.createPrivateDirectory(home.resolve(LOG));
             FileTrees.createPrivateDirectory(database.resolveSibling(""));

@@ -9,10 +9,13 @@ import io.lattice.statemachine.backup.EtcdMember;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.backup.UnfinishedRestore;
 import io.lattice.statemachine.storage.BlankChecksum;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.FileTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,10 +73,36 @@ public final class InitialMembers {
         try {
             return ofLattice(folder, RaftHost.nodeOf(DataFolder.store(folder)));
         } catch (IOException e) {
-            // Only a plain IOException has a message that is clear by itself.
-            throw OptionException.of(
-                    "--data-dir: " + (e.getClass() == IOException.class ? e.getMessage() : e));
+            throw unusable(e);
         }
+    }
+
+    /// Only a plain IOException and a refused file have a message that is clear by itself.
+    static OptionException unusable(Exception e) {
+        boolean clear =
+                e.getClass() == IOException.class || e instanceof DamagedFile.RefusedException;
+        return OptionException.of("--data-dir: " + (clear ? e.getMessage() : e));
+    }
+
+    /// Deletes a damaged token of a member with data, which can learn it from its peers. Deletes a damaged member list if
+    /// the options have one.
+    ///
+    /// @return what was done, as sentences
+    static List<String> dropDamaged(Path folder, boolean membersGiven) throws IOException {
+        List<String> notices = new ArrayList<>();
+        if (RaftHost.nodeOf(DataFolder.store(folder)).isEmpty()) {
+            return notices;
+        }
+        for (String name : membersGiven ? List.of(TOKEN, MEMBERS) : List.of(TOKEN)) {
+            Path file = DataFolder.home(folder).resolve(name);
+            try {
+                var _ = name.equals(TOKEN) ? storedToken(file) : storedMembers(file);
+            } catch (DamagedFile.RefusedException _) {
+                Files.delete(file);
+                notices.add(file + " is damaged, so it is written again. Check this node's disk.");
+            }
+        }
+        return notices;
     }
 
     /// Returns the members that have ever started in an etcd cluster. etcd does not store the token,

@@ -1,9 +1,12 @@
 package io.lattice.server.etcdflags;
 
+import io.lattice.raft.RaftHost;
 import io.lattice.server.config.ConfigLoader;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.config.LogOutputs;
 import io.lattice.statemachine.backup.EtcdDirectory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +53,9 @@ final class Translation {
                         ? DataFolder.log(folder, workingDirectory.resolve(options.text("wal-dir")))
                         : DataFolder.log(folder);
         this.etcd = DataFolder.readEtcd(folder, logDirectory, trial != null);
+        if (trial == null && etcd.isEmpty()) {
+            repairFiles();
+        }
         this.kept = InitialMembers.kept(folder, etcd);
         this.settings = new OptionSettings(options, notices);
         this.ports =
@@ -59,6 +65,16 @@ final class Translation {
                         workingDirectory,
                         trial == null ? folder : trial,
                         notices);
+    }
+
+    /// Mends the small files from which the options' meaning follows.
+    private void repairFiles() throws OptionException {
+        try {
+            RaftHost.repairIdentity(DataFolder.store(folder), logDirectory).ifPresent(notices::add);
+            notices.addAll(InitialMembers.dropDamaged(folder, options.has("initial-cluster")));
+        } catch (IOException | UncheckedIOException e) {
+            throw InitialMembers.unusable(e);
+        }
     }
 
     /// Returns the start that the options ask for.

@@ -10,6 +10,7 @@ import io.lattice.raft.GroupMember;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.member.GroupSettings;
 import io.lattice.raft.member.KnownMembersException;
+import io.lattice.raft.member.Rejoin;
 import io.lattice.raft.polls.PeriodicTask;
 import io.lattice.server.catalog.AgreedManifest;
 import java.io.IOException;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /// serves.
 ///
 /// When a later manifest assigns a group only to other nodes, this node stops serving the group
-/// immediately. It leaves the group once the leader confirms that its removal is final, and then
+/// as soon as one of their voters is not known to be damaged. It leaves the group once the leader confirms that its removal is final, and then
 /// moves the group's files aside. A node that etcd's member API has removed from the first group stops
 /// instead, and leaves its files in place. A node that restarts while leaving a
 /// group reopens the group without serving it, because it may still be a voter. If only this node's
@@ -91,6 +92,9 @@ final class HostedGroups {
 
     /// The groups that failed to open and may still hold resources. Guarded by this.
     private final Set<String> failed = new HashSet<>();
+
+    /// The wanted members of the groups that this node serves only because those members are damaged. Guarded by this.
+    private final Map<String, Manifest.Group> stillNeeded = new HashMap<>();
 
     /// The manifest that was applied last. Guarded by this.
     private @Nullable Manifest followed;
@@ -158,7 +162,7 @@ final class HostedGroups {
                 serves = true;
             } catch (TimeoutException e) {
                 long ready = served().size();
-                serves = ready > 0;
+                serves = ready > 0 && !host.isReadingLogs();
                 if (placements.size() > 1) {
                     LOG.info("ready so far: {} of {} groups", ready, placements.size());
                 }
@@ -315,8 +319,13 @@ final class HostedGroups {
             return;
         }
         failed.add(name);
-        if (closed || failure instanceof KnownMembersException) {
-            LOG.debug("group {} was being opened when the node stopped", name, failure);
+        if (closed
+                || failure instanceof KnownMembersException
+                || (followed == null && Rejoin.damageBehind(failure).isPresent())) {
+            LOG.debug(
+                    "the start or the stop of the node ends the opening of group {}",
+                    name,
+                    failure);
         } else {
             LOG.error(
                     "cannot open group {}. Fix the cause and restart this node, which does not try again until then.",
@@ -357,6 +366,7 @@ final class HostedGroups {
             return;
         }
         try {
+            leaveIfNoLongerNeeded(group);
             care.tend(group);
             if (leaving.contains(group.name())) {
                 group.member().askWhetherGone(true, _ -> change(() -> left(group)));
@@ -373,6 +383,13 @@ final class HostedGroups {
                     "cannot bring the members of group {} in line with its configured nodes; will retry. No action is needed unless this repeats. If it does, check the nodes with `lattice status`.",
                     group.name(),
                     e);
+        }
+    }
+
+    private synchronized void leaveIfNoLongerNeeded(HostedGroup group) {
+        Manifest.Group wanted = stillNeeded.remove(group.name());
+        if (wanted != null) {
+            leaveUnlessNeeded(group, wanted);
         }
     }
 
@@ -466,6 +483,20 @@ final class HostedGroups {
         }
     }
 
+    /// Stops serving a group that the manifest assigns to other nodes, unless all their stores are damaged.
+    private void leaveUnlessNeeded(HostedGroup group, Manifest.Group wanted) {
+        Set<String> damaged = group.raft().damagedNodes().keySet();
+        if (group.raft().health().isDamaged()
+                || !group.raft().view().isVoter()
+                || !wanted.voters().stream()
+                        .map(Manifest.Replica::nodeId)
+                        .allMatch(damaged::contains)) {
+            beginLeaving(group, "this node has no place in it any more");
+        } else {
+            stillNeeded.put(group.name(), wanted);
+        }
+    }
+
     private void beginLeaving(HostedGroup group, String reason) {
         if (leaving.add(group.name())) {
             LOG.info("leaving group {}: {}", group.name(), reason);
@@ -489,6 +520,7 @@ final class HostedGroups {
                     e.getMessage());
             return;
         }
+        stillNeeded.clear();
         Set<String> others = new HashSet<>(groups.keySet());
         // A group that is waiting to bootstrap must also learn, and report, that it is no longer
         // wanted here.
@@ -513,7 +545,7 @@ final class HostedGroups {
                 host.configure(RaftMapping.group(node.config(), name, elsewhere));
                 HostedGroup open = groups.get(name);
                 if (open != null) {
-                    beginLeaving(open, "this node has no place in it any more");
+                    leaveUnlessNeeded(open, elsewhere);
                 }
             }
         }
@@ -535,6 +567,11 @@ final class HostedGroups {
     /// Returns the open groups that this node is not leaving, ready or not, sorted by name.
     Collection<HostedGroup> all() {
         return groups.values().stream().filter(group -> !leaving.contains(group.name())).toList();
+    }
+
+    /// Returns all open groups, including those that this node is leaving.
+    Collection<HostedGroup> withData() {
+        return List.copyOf(groups.values());
     }
 
     /// Returns the groups that this node serves, sorted by name.

@@ -28,6 +28,13 @@ public final class JoinedCluster {
                 && RaftHost.nodeOf(config.paths().dataDir()).isEmpty();
     }
 
+    /// Returns whether the node has peers, and data of another cluster than the configured one.
+    public static boolean isMisnamed(LatticeConfig config) throws IOException {
+        return config.cluster().peers().size() > 1
+                && RaftHost.isOfOtherCluster(
+                        config.paths().dataDir(), Placement.clusterId(config.cluster().name()));
+    }
+
     /// Returns the configuration of a joining node with the cluster's actual name. Blocks until a
     /// member responds. If a renamed member already uses this node's id, the node gets a different
     /// id but keeps its member name.

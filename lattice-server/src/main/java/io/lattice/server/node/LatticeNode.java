@@ -5,8 +5,10 @@ import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.log.DirectoryException;
 import io.lattice.raft.member.KnownMembersException;
+import io.lattice.raft.member.Rejoin;
 import io.lattice.server.backup.shipping.BackupShipper;
 import io.lattice.server.catalog.AgreedManifest;
+import io.lattice.server.catalog.LearnedFiles;
 import io.lattice.server.config.GrpcListener;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.EtcdLog;
@@ -14,6 +16,7 @@ import io.lattice.server.observability.NodeSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -60,13 +63,23 @@ public final class LatticeNode {
     private static LatticeNode start(
             LatticeConfig config, ClientSockets sockets, Function<Pool, ResponseMemory> answers)
             throws IOException, InterruptedException {
+        RaftHost.repairIdentity(config.paths().dataDir(), config.paths().walDir())
+                .ifPresent(LOG::warn);
+        LearnedFiles.dropDamaged(config.paths().dataDir());
         try {
             return startOnce(config, sockets, answers);
         } catch (KnownMembersException e) {
             LOG.warn("{}: rejoining it. No action is needed.", e.getMessage());
             AgreedManifest.recordVoters(config.paths().dataDir(), e.members());
-            return startOnce(config, sockets, answers);
+        } catch (IOException | RuntimeException e) {
+            Optional<String> damage = Rejoin.damageBehind(e);
+            if (damage.isEmpty()) {
+                throw e;
+            }
+            LOG.debug("the damage in full", e);
+            Rejoining.begin(named(config), damage.get());
         }
+        return startOnce(config, sockets, answers);
     }
 
     private static LatticeNode startOnce(

@@ -35,9 +35,15 @@ public final class NewCluster {
     ///
     /// @param bump the amount by which to raise each tenant's revision
     /// @param allowsCorrupt whether to accept data that a CORRUPT alarm has found to be wrong
-    public record Options(long bump, boolean allowsCorrupt) {
+    /// @param salvages whether to accept a Raft log that is damaged or gone
+    public record Options(long bump, boolean allowsCorrupt, boolean salvages) {
         /// What etcd's `--force-new-cluster` does.
-        public static final Options AS_ETCD = new Options(0, true);
+        public static final Options AS_ETCD = new Options(0, true, false);
+
+        /// Creates the options of Lattice's own commands, which accept both kinds of damage or neither.
+        public Options(long bump, boolean allowsCorrupt) {
+            this(bump, allowsCorrupt, allowsCorrupt);
+        }
     }
 
     /// Makes this node the only voter of its groups if its start has the option. The node may hold the data of a
@@ -97,6 +103,7 @@ public final class NewCluster {
                     placements.stream().map(place -> RaftMapping.group(config, place)).toList(),
                     keyspace -> keyspace == StandaloneManifest.CATALOG_KEYSPACE ? 0 : options.bump,
                     repeated,
+                    options.salvages,
                     options.allowsCorrupt ? (_, _) -> {} : NewCluster::requireNotCorrupt,
                     () -> {
                         for (Placement placement : placements) {

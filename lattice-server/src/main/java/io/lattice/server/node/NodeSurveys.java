@@ -12,6 +12,7 @@ import io.lattice.proto.recovery.TenantData;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.RaftHost;
 import io.lattice.raft.log.DirectoryException;
+import io.lattice.raft.member.SetAsideFiles;
 import io.lattice.raft.member.StoppedMember;
 import io.lattice.server.catalog.AgreedManifest;
 import io.lattice.server.config.LatticeConfig;
@@ -23,6 +24,7 @@ import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspace;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.raft.RepairStatus;
 import io.lattice.statemachine.transfer.UserRecords;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,21 +55,33 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
                         survey.putCopies(name, GroupCopy.newBuilder().setPending(true).build());
                     }
                 });
-        List<HostedGroup> open = List.copyOf(groups.all());
+        List<HostedGroup> open = List.copyOf(groups.withData());
         // A request without revisions only looks for the nodes.
         Map<HostedGroup, Boolean> current =
                 Blocking.askAll(
                         open, group -> request.getEndsCount() == 0 || catchesUp(group.raft()));
         for (HostedGroup group : open) {
-            if (group.raft().health().isDamaged()) {
-                survey.removeCopies(group.name())
-                        .setDamage("its store of group %s is damaged".formatted(group.name()));
-            } else {
-                survey.putCopies(
-                        group.name(), ofRunning(group, current.getOrDefault(group, false)));
-            }
+            GroupHandle raft = group.raft();
+            RepairStatus damage = raft.repairStatus();
+            survey.putCopies(
+                    group.name(),
+                    damage == null
+                            ? ofRunning(group, current.getOrDefault(group, false))
+                            : ofDamaged(group, damage));
         }
         return survey.build();
+    }
+
+    private static GroupCopy ofDamaged(HostedGroup group, RepairStatus damage) {
+        return GroupCopy.newBuilder()
+                .setPending(true)
+                .setDamage("%s is damaged. %s".formatted(damage.file(), damage.detail()))
+                .setRepairs(
+                        damage.state() == RepairStatus.State.REPAIRING
+                                || damage.state() == RepairStatus.State.FAILING)
+                .setLogId(group.member().logId())
+                .setIndex(group.raft().view().lastIndex())
+                .build();
     }
 
     private static boolean catchesUp(GroupHandle raft) throws InterruptedException {
@@ -115,7 +129,7 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
     /// @param restored the directory into which the node is restored
     NodeSurvey ofStopped(Path restored, Path scratch) throws IOException {
         NodeSurvey.Builder survey = withoutData();
-        for (Placement placement : Placement.of(config, manifest)) {
+        for (Placement placement : Placement.withLeaving(config, manifest)) {
             GroupCopy.Builder copy = GroupCopy.newBuilder();
             try {
                 StoppedMember member =
@@ -135,6 +149,13 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
                                                                         state.view(), raftId))
                                                         .build()));
                 if (member != null) {
+                    StoppedMember.Damage damage = member.damage();
+                    if (damage != null) {
+                        copy.setDamage(damage.finding())
+                                .setTruncated(damage.inLog())
+                                .setRepairs(damage.mayRepair() && config.raft().selfRepair())
+                                .setIndex(Math.max(copy.getIndex(), member.lastIndex()));
+                    }
                     survey.putCopies(
                             placement.group(),
                             copy.setPending(member.pending())
@@ -154,7 +175,9 @@ record NodeSurveys(LatticeConfig config, Manifest manifest, SurveyRequest reques
     }
 
     private NodeSurvey.Builder withoutData() {
+        SetAsideFiles aside = new SetAsideFiles(config.paths().dataDir(), config.paths().walDir());
         return NodeSurvey.newBuilder()
+                .setSetAside(aside.exist() ? aside.toString() : "")
                 .setNodeId(config.cluster().nodeId())
                 .setRaftAddress(config.cluster().raftAddress().toString())
                 .setDataDir(config.paths().dataDir().toAbsolutePath().toString())

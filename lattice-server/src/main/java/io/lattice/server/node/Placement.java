@@ -46,6 +46,16 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
     /// @throws IOException if the manifest does not know the node, or the configuration contradicts a
     ///     placement
     static List<Placement> toOpen(LatticeConfig config, Manifest manifest) throws IOException {
+        List<Placement> placements = withLeaving(config, manifest);
+        if (placements.isEmpty()
+                && !manifest.registeredNodes().containsKey(config.cluster().nodeId())) {
+            throw noPlace(config, manifest);
+        }
+        return placements;
+    }
+
+    /// Returns what [#toOpen] returns, even if the manifest does not know the node.
+    static List<Placement> withLeaving(LatticeConfig config, Manifest manifest) throws IOException {
         LatticeConfig.Cluster cluster = config.cluster();
         Manifest.Replica self =
                 new Manifest.Replica(cluster.nodeId(), cluster.raftAddress().toString());
@@ -60,9 +70,6 @@ record Placement(String group, Manifest.Group members, Manifest.Replica self) {
                         placements.add(new Placement(name, members, self));
                     }
                 });
-        if (placements.isEmpty() && !manifest.registeredNodes().containsKey(self.nodeId())) {
-            throw noPlace(config, manifest);
-        }
         return placements;
     }
 

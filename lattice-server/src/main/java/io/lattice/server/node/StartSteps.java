@@ -77,6 +77,7 @@ final class StartSteps {
         telemetry.start(clientTls);
         openGroups(node, groups);
         followManifests(node, manifests, groups);
+        Rejoining.finishLater(node, raft, groups);
 
         RelayService relay = serveRelay(node, raft, groups);
         sockets.bind(config.grpc());

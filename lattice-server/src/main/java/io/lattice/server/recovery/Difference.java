@@ -154,6 +154,11 @@ public record Difference(
                 || (lacking.isEmpty() && uncompared.isEmpty() && users.isEmpty() && entries == 0);
     }
 
+    /// Returns whether some of the data could not be compared.
+    public boolean isInDoubt() {
+        return !uncommitted && (!uncompared.isEmpty() || entries > 0);
+    }
+
     /// Returns whether the copies are known to have parted.
     public boolean isCertain() {
         return !uncommitted && !lacking.isEmpty();

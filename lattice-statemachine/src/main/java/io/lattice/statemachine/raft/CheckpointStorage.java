@@ -3,6 +3,7 @@ package io.lattice.statemachine.raft;
 import io.lattice.statemachine.apply.LogPosition;
 import io.lattice.statemachine.mvcc.StoreMetadata;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.DiskRoom;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.RocksStore;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -71,6 +72,9 @@ final class CheckpointStorage implements StateMachineStorage {
 
     private final Path root;
     private volatile @Nullable SnapshotInfo latest;
+
+    /// What Ratis is told instead of `latest`; see [#pretendCheckpoint].
+    private volatile @Nullable SnapshotInfo pretended;
 
     private final Set<FollowerHold> holds = ConcurrentHashMap.newKeySet();
     private final SnapshotReceiver receiver;
@@ -148,7 +152,16 @@ final class CheckpointStorage implements StateMachineStorage {
             }
             placing = List.of();
         }
-        return latest;
+        SnapshotInfo gone = pretended;
+        return gone == null ? latest : gone;
+    }
+
+    /// Reports a checkpoint that is gone, until the database is replaced. Ratis cannot run a log that does not continue
+    /// the latest checkpoint. The term is unknown, and 0 matches no entry.
+    ///
+    /// @param index the committed entry before the log's first one
+    void pretendCheckpoint(long index) {
+        pretended = new FileListSnapshotInfo(List.of(), TermIndex.valueOf(0, index));
     }
 
     @Override
@@ -221,6 +234,19 @@ final class CheckpointStorage implements StateMachineStorage {
         return newest().map(checkpoint -> checkpoint.position().index()).orElse(-1L);
     }
 
+    /// Throws a [DamagedFileException] if entries are missing between the database and the log.
+    ///
+    /// @param firstEntry the index of the log's first entry, or -1
+    void requireContinued(long applied, long firstEntry) {
+        if (applied + 1 < firstEntry) {
+            throw new DamagedFileException(
+                    database(),
+                    "it ends at entry %d, but the Raft log begins at entry %d: the entries between are missing"
+                            .formatted(applied, firstEntry),
+                    null);
+        }
+    }
+
     /// Creates the folders for checkpoints, unless they exist.
     private void createFolders() throws IOException {
         FileTrees.createDirectories(snapshots());
@@ -232,7 +258,15 @@ final class CheckpointStorage implements StateMachineStorage {
         return total(tables(database()));
     }
 
-    private List<Checkpoint> list() throws IOException {
+    /// Reserves the disk space for another database of the present size.
+    DiskRoom reserveForCopy() throws IOException {
+        // The damage may be that everything was deleted.
+        FileTrees.createPrivateDirectory(root);
+        createFolders();
+        return DiskRoom.reserve(root, databaseBytes(), "the new store");
+    }
+
+    List<Checkpoint> list() throws IOException {
         return Checkpoint.allIn(snapshots());
     }
 
@@ -351,12 +385,10 @@ final class CheckpointStorage implements StateMachineStorage {
     /// appear and disappear concurrently.
     private static Map<String, Long> tables(Path folder) throws IOException {
         Map<String, Long> sizes = new HashMap<>();
-        try (Stream<Path> files = Files.list(folder)) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                String name = file.getFileName().toString();
-                if (name.endsWith(TABLE_SUFFIX)) {
-                    sizes.put(name, file.toFile().length());
-                }
+        for (Path file : FileTrees.list(folder)) {
+            String name = file.getFileName().toString();
+            if (name.endsWith(TABLE_SUFFIX)) {
+                sizes.put(name, file.toFile().length());
             }
         }
         return sizes;
@@ -402,6 +434,7 @@ final class CheckpointStorage implements StateMachineStorage {
             Files.move(database(), databaseOld());
         }
         Files.move(databaseNew(), database());
+        pretended = null;
         FileTrees.sync(root);
         FileTrees.delete(databaseOld());
     }

@@ -36,6 +36,13 @@ public final class FollowerHold implements AutoCloseable {
         }
     }
 
+    /// Retains a checkpoint of this member's own repair, if it still exists.
+    void keepForRepair(CheckpointStorage.Checkpoint own) {
+        synchronized (storage) {
+            checkpoint = own.position().index();
+        }
+    }
+
     /// Keeps the log from an entry on, and no checkpoint.
     public void keepLogFrom(long index) {
         entry = index;

@@ -1,6 +1,5 @@
 package io.lattice.statemachine.raft;
 
-import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.proto.etcdserverpb.ResponseHeader;
@@ -13,9 +12,9 @@ import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.metrics.Activity;
 import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.mvcc.SweepLimits;
+import io.lattice.statemachine.storage.DamagedFile;
 import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.DiskRoom;
-import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.HeldDirectory;
 import io.lattice.statemachine.storage.NoRoomException;
 import io.lattice.statemachine.storage.StoreOptions;
@@ -23,13 +22,13 @@ import io.lattice.statemachine.txn.Outcome;
 import io.lattice.statemachine.txn.ResponseHeaders;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
@@ -43,7 +42,6 @@ import org.apache.ratis.server.impl.SnapshotInstallation;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.AppliedEntries;
-import org.apache.ratis.server.storage.DiskFailure.PlacingException;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachineStorage;
@@ -75,6 +73,9 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private static final CompletableFuture<Message> APPLIED =
             CompletableFuture.completedFuture(Message.EMPTY);
 
+    private static final Duration APPLY_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration APPLY_POLL = Duration.ofMillis(1);
+
     private final Path dataDirectory;
     private final CheckpointStorage storage;
     private final LogExtent log;
@@ -86,7 +87,6 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private final StoreDamage damage;
     private final StoreVerifier verifier;
     private final RepairRecord repairs;
-    private final StoreRebuild rebuild;
     private final StoreRepair repair;
     private final LiveStore live;
     private final GivenTokens tokens;
@@ -96,6 +96,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     private volatile boolean closing;
     private volatile boolean released;
     private volatile boolean installing;
+    private volatile boolean applying;
 
     /// The last entry that Ratis has delivered, whether it was applied or skipped.
     private volatile long delivered = -1;
@@ -117,7 +118,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// @param dataDirectory the directory of the database and the checkpoints
     /// @param bounds the retention limits of the Raft log
     /// @param log the extent of the Raft log when the process started
-    /// @param selfRepair whether a damaged store is replaced with the leader's data
+    /// @param selfRepair whether a damaged store is replaced
     public LatticeStateMachine(
             Path dataDirectory,
             StoreOptions storeOptions,
@@ -153,12 +154,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
                         damage,
                         () -> openDatabase(storeOptions, sweepLimits));
         this.verifier = new StoreVerifier(live::get, storage, checkpointer, damage);
-        this.rebuild =
+        StoreRebuild rebuild =
                 new StoreRebuild(
-                        storage, storeOptions, sweepLimits, () -> delivered, () -> released);
-        this.repair =
-                new StoreRepair(
-                        selfRepair, damage, repairs, storage.receiver(), new Repaired(), listener);
+                        storage, checkpointer, damage, storeOptions, sweepLimits, new Repaired());
+        this.repair = new StoreRepair(selfRepair, repairs, rebuild, listener);
         storage.receiver().keepWhile(repair::isWanted);
     }
 
@@ -166,6 +165,11 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// directory, or -1 if there is none. Log entries up to that index are not needed for recovery.
     public static long checkpointIndex(Path dataDirectory) throws IOException {
         return new CheckpointStorage(dataDirectory).newestIndex();
+    }
+
+    /// Returns the size of the store below a data directory, or 0 if there is none.
+    public static long storeBytes(Path dataDirectory) throws IOException {
+        return new CheckpointStorage(dataDirectory).databaseBytes();
     }
 
     /// Returns the store to read from. Installing a snapshot replaces the store, so call this
@@ -298,9 +302,8 @@ public final class LatticeStateMachine extends BaseStateMachine {
         repairs.load();
         storage.discardUnfinished();
         getLifeCycle().startAndTransition(this::openStore, IOException.class);
-        requireNoGap();
         storage.receiver().discardOvertaken(appliedIndex());
-        dropOutrunLog(current);
+        LogMishaps.dropIfOutrun(current, log, appliedIndex());
         long lastIndex = Math.max(log.last(), appliedIndex());
         committed = CommitMark.open(storage.commitMark(), lastIndex);
         history.open(current, lastIndex);
@@ -310,12 +313,19 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// Opens the store. If damage prevents that and can be repaired, the member runs without a store.
     private void openStore() throws IOException {
         try {
-            live.open();
+            live.open(log);
         } catch (DamagedFileException e) {
             damage.fail("the store can't be opened", e);
             live.close();
-            if (!repair.isWanted() || log.first() > checkpointer.checkpointed() + 1) {
-                throw e;
+            repair.requireRepairable();
+            if (log.first() > checkpointer.checkpointed() + 1) {
+                if (log.first() > log.committed() + 1) {
+                    throw DamagedFile.refusal(
+                            Objects.requireNonNull(segments),
+                            "it begins at entry %d, but the store ends earlier: the entries between are missing"
+                                    .formatted(log.first()));
+                }
+                storage.pretendCheckpoint(log.first() - 1);
             }
         }
         resumeAtCheckpoint();
@@ -369,42 +379,6 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
     }
 
-    /// Throws if the log starts later than the entry after the applied one, which means that
-    /// entries were lost.
-    private void requireNoGap() throws IOException {
-        long applied = appliedIndex();
-        if (!log.isEmpty() && applied + 1 < log.first()) {
-            throw new IOException(
-                    "the Raft log begins at entry %d, but the state in %s ends at entry %d: the entries between are missing. If the other members have a majority, move this node's data and log directories aside, and it rejoins with their copy."
-                            .formatted(log.first(), storage.database(), applied));
-        }
-    }
-
-    /// Deletes a log that ends before the applied index, because Ratis would leave a gap when it
-    /// appends to it. Runs before Ratis opens the log.
-    ///
-    /// This happens if the process died after a snapshot was moved into place but before Ratis
-    /// purged the log that it covers. It also happens if the state was flushed with entries that
-    /// the log had not fsynced. Those entries are committed and in the state, so nothing is lost.
-    private void dropOutrunLog(Path current) throws IOException {
-        long applied = appliedIndex();
-        if (log.isEmpty() || log.last() >= applied) {
-            return;
-        }
-        LOG.warn(
-                "discarding the Raft log, which ends at entry {}, because the store is already at entry {}. No action is needed.",
-                log.last(),
-                applied);
-        try (Stream<Path> files = Files.list(current)) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                if (file.getFileName().toString().startsWith("log_")) {
-                    Files.delete(file);
-                }
-            }
-        }
-        FileTrees.sync(current);
-    }
-
     /// Prepares to install a leader's snapshot or a rebuilt store, which is complete. Ratis next moves
     /// a snapshot into place and purges the log that it covers, possibly before [#reinitialize] runs.
     /// The apply thread may still apply entries meanwhile, so the store stays open.
@@ -424,9 +398,10 @@ public final class LatticeStateMachine extends BaseStateMachine {
     /// [#pause].
     @Override
     public void reinitialize() throws IOException {
-        LOG.info("installing a snapshot that the leader sent");
         boolean fromRebuild = rebuilt;
         rebuilt = false;
+        String source = fromRebuild ? "the rebuilt store" : "a snapshot that the leader sent";
+        LOG.info("installing {}", source);
         // A checkpoint that is being made reads the database that is about to be closed.
         checkpointer.hold();
         try (Activity.Run run = Activity.SNAPSHOT_INSTALL.begin()) {
@@ -435,7 +410,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
             getLifeCycle().startAndTransition(() -> live.replace(fromRebuild), IOException.class);
             run.succeed();
         } catch (IOException | RuntimeException e) {
-            listener.failed("a snapshot that the leader sent can't be opened", e);
+            listener.failed(source + " can't be opened", e);
             throw e;
         } finally {
             checkpointer.release();
@@ -532,7 +507,7 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
-
+        applying = true;
         try {
             LogEntryProto entry = transaction.getLogEntry();
             LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
@@ -561,7 +536,23 @@ public final class LatticeStateMachine extends BaseStateMachine {
         } catch (IOException | RuntimeException | Error e) {
             damage.fail("a committed log entry can't be applied", e);
             return damage.isStalled() ? APPLIED : CompletableFuture.failedFuture(e);
+        } finally {
+            applying = false;
         }
+    }
+
+    /// Stops applying entries for good, and makes a checkpoint with every write that this member has applied. That rescues
+    /// them after the log's files have vanished. The process must end next.
+    public void rescueState(Throwable cause) throws IOException {
+        damage.stop("the Raft log is gone", cause);
+        long deadlineNanos = System.nanoTime() + APPLY_PATIENCE.toNanos();
+        while (applying) {
+            if (System.nanoTime() - deadlineNanos > 0) {
+                throw new IOException("an entry is still being applied");
+            }
+            LockSupport.parkNanos(APPLY_POLL.toNanos());
+        }
+        checkpointer.ensure(store(), store().applied().index());
     }
 
     @Override
@@ -619,21 +610,29 @@ public final class LatticeStateMachine extends BaseStateMachine {
         }
 
         @Override
-        public void rebuild(CheckpointStorage.@Nullable Checkpoint base) throws IOException {
-            try {
-                rebuild.build(base, raftLog());
-                rebuilt = true;
-                SnapshotInstallation.reload(division());
-            } catch (IOException | RuntimeException e) {
-                rebuilt = false;
-                storage.discardNewDatabase();
-                throw e;
-            }
+        public boolean hasStore() {
+            return LatticeStateMachine.this.hasStore();
         }
 
         @Override
-        public DiskRoom reserveForCopy() throws IOException {
-            return DiskRoom.reserve(dataDirectory, storage.databaseBytes(), "the new store");
+        public boolean isClosed() {
+            return released;
+        }
+
+        @Override
+        public long delivered() {
+            return delivered;
+        }
+
+        @Override
+        public void adoptNewDatabase() throws IOException {
+            rebuilt = true;
+            try {
+                SnapshotInstallation.reload(division());
+            } catch (IOException | RuntimeException e) {
+                rebuilt = false;
+                throw e;
+            }
         }
     }
 
@@ -690,26 +689,15 @@ public final class LatticeStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {
-        String what =
-                cause instanceof PlacingException
-                        ? "the store or the Raft log can't be written"
-                        : "the Raft log can't be written";
-        listener.failed(
-                followsFailedCheck(cause)
-                        ? what
-                                + ", probably because of a disk error while checking whether a file exists (see the kernel log)"
-                        : what,
-                cause);
-    }
-
-    /// Ratis takes a file whose `stat` fails for a missing one, and the system's reason is lost. It then
-    /// fails an assertion that names a log segment, or renames a folder onto one that exists.
-    private static boolean followsFailedCheck(Throwable failure) {
-        Throwable root = Throwables.getRootCause(failure);
-        return (root instanceof IllegalStateException
-                        && String.valueOf(root.getMessage()).contains("/log_"))
-                || (root instanceof FileSystemException e
-                        && "Directory not empty".equals(e.getReason()));
+        // Without its folder, the log cannot pass for a complete one.
+        if (Files.notExists(Objects.requireNonNull(segments))) {
+            try {
+                rescueState(cause);
+            } catch (IOException | RuntimeException e) {
+                cause.addSuppressed(e);
+            }
+        }
+        listener.failed(LogMishaps.describe(cause), cause);
     }
 
     /// Declares that Ratis may close this state machine without that being reported as a failure.

@@ -5,6 +5,8 @@ import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.storage.DamagedFileException;
+import io.lattice.statemachine.storage.FileTrees;
+import io.lattice.statemachine.storage.StorageException;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -67,9 +69,10 @@ final class LiveStore {
 
     /// Opens the store that the previous process has left.
     ///
-    /// @throws DamagedFileException if damage keeps it from being opened
-    void open() throws IOException {
+    /// @throws DamagedFileException if damage keeps it from being opened, or the log does not continue it
+    void open(LogExtent log) throws IOException {
         storage.recover();
+        boolean created = FileTrees.list(storage.database()).isEmpty();
         Optional<Checkpoint> newest = storage.newest();
         StateStore opened = opener.get();
         if (newest.isPresent() && newest.get().position().index() > opened.applied().index()) {
@@ -90,10 +93,17 @@ final class LiveStore {
             opened = opener.get();
         }
         store = opened;
+        storage.requireContinued(opened.applied().index(), log.first());
+        if (created) {
+            // A power cut must not look like a deletion.
+            FileTrees.sync(storage.database().resolveSibling(""));
+        }
         boolean intactAgain = damage.isMarked() && damage.isIntact(opened, _ -> {});
         matchCheckpoint(opened, intactAgain);
         if (intactAgain) {
             damage.clear(false);
+        } else if (created && log.committed() >= 0 && !damage.isFound()) {
+            damage.noteRefilled(storage.database());
         }
     }
 
@@ -146,7 +156,10 @@ final class LiveStore {
         store = null;
         try {
             old.close();
-        } catch (DamagedFileException e) {
+        } catch (StorageException e) {
+            if (!damage.isFound() && !(e instanceof DamagedFileException)) {
+                throw e;
+            }
             // The store has reported the damage, and the log has what was not flushed.
             LOG.debug("a damaged store was closed without a flush", e);
         }

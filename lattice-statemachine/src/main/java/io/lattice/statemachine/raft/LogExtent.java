@@ -6,9 +6,15 @@ package io.lattice.statemachine.raft;
 ///
 /// @param first the index of the first entry, or -1 if the log was empty
 /// @param last the index of the last entry, or -1 if the log was empty
-public record LogExtent(long first, long last) {
+/// @param committed an index up to which the entries are known to be committed, or -1
+public record LogExtent(long first, long last, long committed) {
     /// The extent of an empty log.
     public static final LogExtent NONE = new LogExtent(-1, -1);
+
+    /// Creates the extent of a log of which no entry is known to be committed.
+    public LogExtent(long first, long last) {
+        this(first, last, -1);
+    }
 
     public boolean isEmpty() {
         return last < 0;
@@ -17,6 +23,8 @@ public record LogExtent(long first, long last) {
     /// Returns the extent that covers both this one and another part of the same log.
     public LogExtent and(long otherFirst, long otherLast) {
         return new LogExtent(
-                first < 0 ? otherFirst : Math.min(first, otherFirst), Math.max(last, otherLast));
+                first < 0 ? otherFirst : Math.min(first, otherFirst),
+                Math.max(last, otherLast),
+                committed);
     }
 }

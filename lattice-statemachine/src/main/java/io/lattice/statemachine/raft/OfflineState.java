@@ -6,6 +6,7 @@ import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.backup.RestoredState;
 import io.lattice.statemachine.keyspace.Keyspaces;
 import io.lattice.statemachine.mvcc.ReadView;
+import io.lattice.statemachine.storage.DamagedFileException;
 import io.lattice.statemachine.storage.FileTrees;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.util.function.CheckedConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Rebuilds a Raft group's state while Ratis is not running the group, so that the state can seed
 /// another cluster. This is how a node is forced to start a cluster of its own. It applies the
@@ -26,8 +28,13 @@ public final class OfflineState {
     private OfflineState() {}
 
     /// Reads the entries of a Raft log.
-    @FunctionalInterface
     public interface LogReader {
+        /// Returns the index of the log's first entry, or -1 if the log is empty.
+        long first();
+
+        /// Returns whether some entries may be missing. Nothing after the first gap is applied then.
+        boolean isDamaged();
+
         /// Passes the log's entries to the sink in order.
         void read(Consumer<LogEntryProto> sink) throws IOException;
     }
@@ -40,7 +47,7 @@ public final class OfflineState {
     /// @param target the directory of the resulting store, which must not exist yet
     /// @param check may refuse the state at the end of the log
     /// @return the position of the last entry that was applied
-    /// @throws io.lattice.statemachine.storage.DamagedFileException if a file of the state is damaged
+    /// @throws DamagedFileException if the store is damaged, and its checkpoints and the log cannot replace it
     public static LogPosition copyWhole(
             Path directory,
             StoreOptions options,
@@ -50,15 +57,15 @@ public final class OfflineState {
             throws IOException {
         LogPosition end;
         Path replayed = target.resolveSibling(target.getFileName() + ".replayed");
-        try (StateStore store = openNewest(new CheckpointStorage(directory), options)) {
-            // A checkpoint links the tables without reading them.
-            store.verify(_ -> {});
+        CheckpointStorage storage = new CheckpointStorage(directory);
+        try (StateStore store = openIntact(storage, options, log.first()).store()) {
             store.checkpoint(replayed);
         }
+        storage.discardNewDatabase();
         // Replay into a copy. The original must stay usable by the former cluster, which may
         // overwrite uncommitted entries.
         try (StateStore store = StateStore.open(replayed, options)) {
-            log.read(entry -> apply(store, entry));
+            read(log, store, entry -> apply(store, entry));
             try (ReadView view = store.view()) {
                 check.accept(view);
             }
@@ -77,34 +84,53 @@ public final class OfflineState {
     /// Applies a whole log to a state that is a temporary copy, and passes the result to a reader.
     ///
     /// @param knownIndex an entry that is known to be committed, or -1
-    /// @throws io.lattice.statemachine.storage.DamagedFileException if a file of the state is damaged
+    /// @throws DamagedFileException if the store is damaged, and its checkpoints and the log cannot replace it
     public static void replay(
             Path directory, LogReader log, long knownIndex, Consumer<Replayed> reader)
             throws IOException {
         CheckpointStorage storage = new CheckpointStorage(directory);
-        try (StateStore store = openNewest(storage, StoreOptions.defaults());
+        Opened opened = openIntact(storage, StoreOptions.defaults(), log.first());
+        try (StateStore store = opened.store();
                 CommitMark mark = CommitMark.open(storage.commitMark(), Long.MAX_VALUE)) {
-            store.verify(_ -> {});
             long committedIndex = Math.max(knownIndex, mark == null ? -1 : mark.found());
             Keyspaces[] committed = {store.keyspaces()};
-            log.read(entry -> {
-                apply(store, entry);
-                // Without a record of what is committed, every entry may be.
-                if (entry.getIndex() <= committedIndex || committedIndex < 0) {
-                    committed[0] = store.keyspaces();
-                }
-            });
+            read(
+                    log,
+                    store,
+                    entry -> {
+                        apply(store, entry);
+                        // Without a record of what is committed, every entry may be.
+                        if (entry.getIndex() <= committedIndex || committedIndex < 0) {
+                            committed[0] = store.keyspaces();
+                        }
+                    });
             try (ReadView view = store.view()) {
-                reader.accept(new Replayed(store.applied(), view, committed[0]));
+                reader.accept(new Replayed(store.applied(), view, committed[0], opened.damage()));
             }
         }
+    }
+
+    private static void read(LogReader log, StateStore store, Consumer<LogEntryProto> sink)
+            throws IOException {
+        log.read(entry -> {
+            if (!log.isDamaged() || entry.getIndex() <= store.applied().index() + 1) {
+                sink.accept(entry);
+            }
+        });
     }
 
     /// The state at the end of a log.
     ///
     /// @param view valid until the reader returns
     /// @param committed the keyspaces after the last entry that is known to be committed
-    public record Replayed(LogPosition end, ReadView view, Keyspaces committed) {}
+    /// @param damage why the state had to be rebuilt from a checkpoint or from the log; null if the store is intact
+    public record Replayed(
+            LogPosition end,
+            ReadView view,
+            Keyspaces committed,
+            @Nullable DamagedFileException damage) {}
+
+    private record Opened(StateStore store, @Nullable DamagedFileException damage) {}
 
     /// Copies a folder, if it exists. The copy has symbolic links to RocksDB's tables, which never change.
     /// It omits the evidence of a repair, which may be unreadable.
@@ -121,6 +147,34 @@ public final class OfflineState {
                 Files.createSymbolicLink(copy, entry.toAbsolutePath());
             } else {
                 Files.copy(entry, copy);
+            }
+        }
+    }
+
+    /// Opens a verified state that the log continues. If the database is damaged, that is a new one beside it.
+    private static Opened openIntact(
+            CheckpointStorage storage, StoreOptions options, long firstEntry) throws IOException {
+        try {
+            return new Opened(verified(openNewest(storage, options), storage, firstEntry), null);
+        } catch (DamagedFileException damage) {
+            CheckpointStorage.Checkpoint base =
+                    new OwnCheckpoints(storage, firstEntry, damage.file()).newestIntact(_ -> {});
+            if (base == null && firstEntry != 0) {
+                throw damage;
+            }
+            return new Opened(StateStore.open(storage.beginNewDatabase(base), options), damage);
+        }
+    }
+
+    private static StateStore verified(
+            StateStore store, CheckpointStorage storage, long firstEntry) {
+        try {
+            storage.requireContinued(store.applied().index(), firstEntry);
+            store.verify(_ -> {});
+            return store;
+        } catch (RuntimeException e) {
+            try (store) {
+                throw e;
             }
         }
     }

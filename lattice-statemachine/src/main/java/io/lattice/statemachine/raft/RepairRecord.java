@@ -68,14 +68,8 @@ final class RepairRecord {
                 Files.exists(damage.file())
                         ? damage.file()
                         : database.resolve(damage.file().getFileName());
+        begin("%s: %s".formatted(damage.file(), damage.finding()));
         try {
-            FileTrees.delete(pending);
-            FileTrees.createDirectories(pending);
-            FileTrees.replace(
-                    pending.resolve(FINDING),
-                    "%s: %s%n"
-                            .formatted(damage.file(), damage.finding())
-                            .getBytes(StandardCharsets.UTF_8));
             if (Files.isRegularFile(file) && Files.size(file) <= SAMPLE_BYTES_MAX) {
                 // A link needs no read, and keeps the file system from reusing a bad sector.
                 Files.createLink(pending.resolve(file.getFileName()), file);
@@ -85,6 +79,19 @@ final class RepairRecord {
                     "could not save a sample of the damaged file {} for diagnosis. The repair continues.",
                     file,
                     e);
+        }
+    }
+
+    /// Keeps only a description of the damage.
+    synchronized void begin(String finding) {
+        Path pending = root.resolve(PENDING);
+        try {
+            FileTrees.delete(pending);
+            FileTrees.createDirectories(pending);
+            FileTrees.replace(
+                    pending.resolve(FINDING), (finding + "\n").getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            LOG.warn("could not record the damage in {}. The repair continues.", pending, e);
         }
     }
 

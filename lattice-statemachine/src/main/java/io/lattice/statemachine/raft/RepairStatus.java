@@ -22,7 +22,7 @@ public record RepairStatus(Path file, State state, String detail) {
         /// The operator has turned repairs off.
         OFF,
 
-        /// No other voter has the data.
+        /// Neither another voter nor the member's own checkpoints and log have the data.
         ALONE,
 
         /// The store was damaged again within a day of a repair.

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ final class StoreDamage {
         boolean repeated = record.isRecentAt(mark());
         if (found.compareAndSet(null, new Found(damage, repeated))) {
             LOG.error(
-                    "this member stops leading and serving: {} is damaged ({}). Check this node's disk. The member normally repairs itself from the other members, and `lattice status` says whether it does. See LatticeStoreDamaged in docs/troubleshooting.md.",
+                    "this member stops leading and serving: {} is damaged ({}). Check this node's disk. The member normally repairs itself, and `lattice status` says whether it does. See LatticeStoreDamaged in docs/troubleshooting.md.",
                     damage.file(),
                     damage.finding());
         }
@@ -128,7 +129,12 @@ final class StoreDamage {
         listener.failed(what, cause);
     }
 
-    /// Stalls the member. The apply thread may still finish an entry that is already committed.
+    /// Stalls a damaged member. The apply thread may still finish an entry that is already committed.
+    void stopForRepair() {
+        stop("the store can't be repaired", Objects.requireNonNull(found.get()).cause());
+    }
+
+    /// Stalls the member, whether or not it is damaged.
     void stop(String what, Throwable cause) {
         stall.compareAndSet(null, new Stall(what, cause, System.nanoTime()));
     }
@@ -147,6 +153,12 @@ final class StoreDamage {
                                 database, "an earlier process has logged the finding", null)
                         : damage.cause(),
                 database);
+    }
+
+    /// Records as a repair that a start has found the database gone, and that the checkpoints and the log replace it.
+    synchronized void noteRefilled(Path database) throws IOException {
+        record.begin(database + ": it was gone");
+        clear(true);
     }
 
     /// Forgets the damage, because the open database has passed a verification.

@@ -3,6 +3,7 @@ package io.lattice.statemachine.raft;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.mvcc.SweepLimits;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
+import io.lattice.statemachine.storage.DiskRoom;
 import io.lattice.statemachine.storage.StoreOptions;
 import io.lattice.statemachine.watch.WatchHub;
 import java.io.IOException;
@@ -10,8 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogReader;
@@ -22,20 +21,29 @@ import org.jspecify.annotations.Nullable;
 /// state never goes back. All work runs on the calling thread.
 ///
 /// @param options the options of the live store
-/// @param delivered supplies the index of the last entry that the apply thread has passed
-/// @param closed reports that the member is closing, which abandons the work
 record StoreRebuild(
         CheckpointStorage storage,
+        Checkpointer checkpointer,
+        StoreDamage damage,
         StoreOptions options,
         SweepLimits sweepLimits,
-        LongSupplier delivered,
-        BooleanSupplier closed) {
+        StoreRepair.Member member) {
     private static final int READ_ENTRIES_MAX = 1_024;
     private static final int READ_BYTES = 512 << 10;
     private static final long BLOCK_CACHE_BYTES = 16L << 20;
     private static final int HEADER_CACHE_ENTRIES = 1 << 12;
     private static final Duration DELIVERY_PATIENCE = Duration.ofSeconds(30);
     private static final Duration DELIVERY_POLL = Duration.ofMillis(2);
+
+    /// The result of an attempt to rebuild the store from the member's own files.
+    enum Result {
+        REBUILT,
+
+        /// The log has the data, but no write in it is known to be committed yet.
+        TOO_EARLY,
+
+        NO_SOURCE
+    }
 
     /// Throws unless the log has the committed entries that follow a state.
     ///
@@ -44,20 +52,56 @@ record StoreRebuild(
         long first = log.getStartIndex();
         if (index < log.getLastCommittedIndex() && (first < 0 || first > index + 1)) {
             throw new IOException(
-                    "the leader has no checkpoint that this member's log continues. If the leader runs version 0.5.0 or earlier, `etcdctl defrag` on it makes one");
+                    "this member's log does not continue the checkpoint at entry " + index);
         }
     }
 
-    /// Builds the database that [CheckpointStorage#adoptNewDatabase] then puts into place.
+    /// Rebuilds the store from the member's newest intact checkpoint, or else from a log that begins with its first entry.
+    ///
+    /// @param damaged the file that is known to be damaged
+    Result fromOwnFiles(Path damaged) throws IOException {
+        RaftLog log = member.log();
+        OwnCheckpoints own = new OwnCheckpoints(storage, log.getStartIndex(), damaged);
+        if (own.isEmpty() && log.getStartIndex() != 0) {
+            return Result.NO_SOURCE;
+        }
+        try (DiskRoom _ = storage.reserveForCopy();
+                FollowerHold everything = checkpointer.newHold();
+                FollowerHold chosen = checkpointer.newHold()) {
+            everything.keepLogFrom(0);
+            Checkpoint base = own.newestIntact(chosen::keepForRepair);
+            if (base == null && log.getStartIndex() != 0) {
+                return Result.NO_SOURCE;
+            }
+            boolean allCommitted = log.getLastCommittedIndex() == log.getNextIndex() - 1;
+            if (from(base)) {
+                return Result.REBUILT;
+            }
+            return allCommitted ? Result.NO_SOURCE : Result.TOO_EARLY;
+        }
+    }
+
+    /// Builds a new store, and hands it to the apply thread. Returns false if it would be empty.
     ///
     /// @param base a verified checkpoint, or null to replay the whole log
-    void build(@Nullable Checkpoint base, RaftLog log) throws IOException {
-        long last = log.getLastCommittedIndex();
-        long first = base == null ? 0 : base.position().index() + 1;
-        requireContinued(log, first - 1);
+    boolean from(@Nullable Checkpoint base) throws IOException {
+        boolean handedOver = false;
+        try {
+            if (build(base, member.log())) {
+                member.adoptNewDatabase();
+                handedOver = true;
+            }
+        } finally {
+            if (!handedOver) {
+                storage.discardNewDatabase();
+            }
+        }
+        return handedOver;
+    }
 
+    private boolean build(@Nullable Checkpoint base, RaftLog log) throws IOException {
+        requireContinued(log, base == null ? -1 : base.position().index());
         Path database = storage.beginNewDatabase(base);
-        boolean hasState = base != null;
         // The live store still has its caches.
         StoreOptions frugal =
                 new StoreOptions(
@@ -67,27 +111,39 @@ record StoreRebuild(
                         HEADER_CACHE_ENTRIES,
                         options.backgroundThreads(),
                         StoreOptions.SMALLEST.maxOpenFiles());
+        long last;
         try (StateStore copy = StateStore.open(database, frugal, new WatchHub(), sweepLimits)) {
-            for (long next = first; next <= last; next = copy.applied().index() + 1) {
-                for (LogEntryProto entry : read(log, next, last)) {
-                    OfflineState.apply(copy, entry);
-                    hasState |= entry.hasStateMachineLogEntry();
-                }
+            // The member applies entries for as long as it can, because it may be the only one.
+            if (!catchUp(copy, log) && base == null) {
+                return false;
+            }
+            damage.stopForRepair();
+            var _ = catchUp(copy, log);
+            last = copy.applied().index();
+        }
+        awaitDelivery(last);
+        return true;
+    }
+
+    /// Applies the entries that are committed by now, and returns whether one of them has commands.
+    private boolean catchUp(StateStore copy, RaftLog log) throws IOException {
+        boolean hasCommands = false;
+        long last = log.getLastCommittedIndex();
+        while (copy.applied().index() < last) {
+            for (LogEntryProto entry : read(log, copy.applied().index() + 1, last)) {
+                OfflineState.apply(copy, entry);
+                hasCommands |= entry.hasStateMachineLogEntry();
             }
         }
-        if (!hasState) {
-            throw new IOException(
-                    "this member knows of no committed write yet, so it has nothing to rebuild the store from until the leader reports one");
-        }
-        awaitDelivery(Math.max(last, first - 1));
+        return hasCommands;
     }
 
     /// Ratis will continue after the new store's last entry. A configuration before that entry is
     /// stored only when the apply thread passes it.
     private void awaitDelivery(long index) throws IOException {
         long deadline = System.nanoTime() + DELIVERY_PATIENCE.toNanos();
-        while (delivered.getAsLong() < index) {
-            if (closed.getAsBoolean() || System.nanoTime() - deadline > 0) {
+        while (member.delivered() < index) {
+            if (member.isClosed() || System.nanoTime() - deadline > 0) {
                 throw new IOException(
                         "the repair stopped waiting for this member to process its Raft log up to entry %d, because the node is slow or is stopping"
                                 .formatted(index));
@@ -97,7 +153,7 @@ record StoreRebuild(
     }
 
     private List<LogEntryProto> read(RaftLog log, long first, long last) throws IOException {
-        if (closed.getAsBoolean()) {
+        if (member.isClosed()) {
             throw new IOException("the node is stopping, or is closing this group");
         }
         int count = (int) Math.min(READ_ENTRIES_MAX, last - first + 1);

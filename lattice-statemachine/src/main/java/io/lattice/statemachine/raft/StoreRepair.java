@@ -1,19 +1,21 @@
 package io.lattice.statemachine.raft;
 
+import io.lattice.statemachine.metrics.Count;
 import io.lattice.statemachine.raft.CheckpointStorage.Checkpoint;
 import io.lattice.statemachine.raft.RepairStatus.State;
 import io.lattice.statemachine.raft.SnapshotWire.Listing;
-import io.lattice.statemachine.storage.DiskRoom;
+import io.lattice.statemachine.storage.NoRoomException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -23,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Replaces the damaged store of one member with the leader's data. The member asks for a snapshot in
-/// its response to a heartbeat, and receives it like a member that lags. If its log has the snapshot's
-/// last entry, Ratis finds the snapshot needless. The member then keeps its log, and builds the new
-/// store itself ([StoreRebuild]). Its term, vote and entries are never touched.
+/// Replaces the damaged store of one member from the nearest good source. It tries the member's own checkpoints and log
+/// first. If they do not suffice, the member asks for a snapshot in its response to a heartbeat, and receives it like a
+/// member that lags. If its log has the snapshot's last entry, Ratis finds the snapshot needless. The member then keeps its
+/// log, and builds the new store itself ([StoreRebuild]). Its term, vote and entries are never touched.
 ///
 /// Thread-safe. Only [#receive] and [#close] may block.
 public final class StoreRepair {
@@ -44,12 +46,15 @@ public final class StoreRepair {
     private static final Duration EXIT_DELAY = Duration.ofSeconds(1);
 
     private static final String WAITING = "It waits for the checkpoint of a healthy leader";
+    private static final String FROM_OWN_FILES =
+            "It is repairing itself, and tries its own checkpoints and log first";
     private static final long MIB = 1 << 20;
 
     private final boolean enabled;
     private final StoreDamage damage;
     private final RepairRecord record;
     private final SnapshotReceiver receiver;
+    private final StoreRebuild rebuild;
     private final Member member;
     private final ApplyListener listener;
     private final AtomicBoolean replaying = new AtomicBoolean();
@@ -62,13 +67,16 @@ public final class StoreRepair {
     private volatile String progress = WAITING;
     private volatile @Nullable String failure;
 
+    /// The damage that the member's own files cannot repair.
+    private volatile StoreDamage.@Nullable Found beyondOwnFiles;
+
     // Guarded by working.
     private Duration retryPause = Duration.ZERO;
     private long totalBytes;
     private long completeFilesBytes;
 
-    /// Whether the present damage has been logged. Used only by [#tick].
-    private boolean logged;
+    /// The state in which the present damage was logged. Used only by [#tick].
+    private @Nullable State logged;
 
     /// The repair's access to the state machine that owns it.
     interface Member {
@@ -78,29 +86,29 @@ public final class StoreRepair {
         /// Returns whether a complete replacement of the store is still being installed.
         boolean isInstalling();
 
+        /// Returns whether a store is open.
+        boolean hasStore();
+
+        /// Returns whether the member is closing, which abandons the work.
+        boolean isClosed();
+
+        /// Returns the index of the last entry that the apply thread has passed.
+        long delivered();
+
         RaftLog log() throws IOException;
 
-        /// Reserves the disk space for another store of the present size.
-        DiskRoom reserveForCopy() throws IOException;
-
-        /// Builds a new store, and hands it to the apply thread. The member must be stalled.
-        ///
-        /// @param base a verified checkpoint, or null to replay the whole log
-        void rebuild(@Nullable Checkpoint base) throws IOException;
+        /// Makes the apply thread replace the store by the new database. The member must be stalled.
+        void adoptNewDatabase() throws IOException;
     }
 
     StoreRepair(
-            boolean enabled,
-            StoreDamage damage,
-            RepairRecord record,
-            SnapshotReceiver receiver,
-            Member member,
-            ApplyListener listener) {
+            boolean enabled, RepairRecord record, StoreRebuild rebuild, ApplyListener listener) {
         this.enabled = enabled;
-        this.damage = damage;
         this.record = record;
-        this.receiver = receiver;
-        this.member = member;
+        this.rebuild = rebuild;
+        this.damage = rebuild.damage();
+        this.receiver = rebuild.storage().receiver();
+        this.member = rebuild.member();
         this.listener = listener;
     }
 
@@ -111,29 +119,30 @@ public final class StoreRepair {
             return null;
         }
         State state = state(found);
-        return new RepairStatus(found.cause().file(), state, detail(state));
+        return new RepairStatus(found.cause().file(), state, detail(found));
     }
 
-    private String detail(State state) {
-        return switch (state) {
-            case REPAIRING -> progress;
+    private String detail(StoreDamage.Found found) {
+        return switch (state(found)) {
+            case REPAIRING -> found.equals(beyondOwnFiles) ? progress : FROM_OWN_FILES;
             case FAILING -> "Its repair has failed, and will be tried again: " + failure;
             case OFF -> "It does not repair itself, because raft.self_repair is off";
-            case ALONE -> "It cannot repair itself, because no other voter has its data";
+            case ALONE ->
+                    "It cannot repair itself, because no other voter has its data, and it has no intact checkpoint that its log continues";
             case REPEATED ->
                     "It does not repair itself again, because its last repair was less than a day earlier";
         };
     }
 
     private State state(StoreDamage.Found found) {
-        if (!member.hasOtherVoters()) {
-            return State.ALONE;
-        }
         if (!enabled) {
             return State.OFF;
         }
         if (found.repeated()) {
             return State.REPEATED;
+        }
+        if (found.equals(beyondOwnFiles) && !member.hasOtherVoters()) {
+            return State.ALONE;
         }
         return failure == null ? State.REPAIRING : State.FAILING;
     }
@@ -146,6 +155,20 @@ public final class StoreRepair {
     /// Deletes the damaged file that the latest repair has kept, if any.
     public void deleteSample() throws IOException {
         record.deleteSample();
+    }
+
+    /// Records a repair for which this member has fetched everything again.
+    public void noteRejoined(String finding) {
+        record.begin(finding);
+        record.complete();
+        Count.STORE_REPAIRS.increment();
+    }
+
+    /// Returns whether a member has repaired the store in a directory within the last day.
+    public static boolean wasRepairedRecently(Path dataDirectory) throws IOException {
+        RepairRecord stored = new RepairRecord(dataDirectory);
+        stored.load();
+        return stored.isRecentAt(Instant.now());
     }
 
     /// Returns whether this member has repaired its store within the last day.
@@ -164,88 +187,95 @@ public final class StoreRepair {
     }
 
     /// Returns whether the store is damaged and is to be repaired.
-    boolean isWanted() {
+    public boolean isWanted() {
         StoreDamage.Found found = damage.found();
         return found != null && isRepairable(found);
     }
 
     private boolean isRepairable(StoreDamage.Found found) {
-        return enabled && !found.repeated() && member.hasOtherVoters();
+        State state = state(found);
+        return state == State.REPAIRING || state == State.FAILING;
+    }
+
+    /// Throws if the store is damaged, and will not be repaired.
+    public void requireRepairable() throws IOException {
+        StoreDamage.Found found = damage.found();
+        if (found != null && !isRepairable(found)) {
+            throw new IOException(detail(found) + ". " + found.cause().getMessage(), found.cause());
+        }
     }
 
     private boolean isDue() {
         return isWanted() && !member.isInstalling() && System.nanoTime() - retryNanos >= 0;
     }
 
-    /// Logs what the member does about new damage, and ends the process if a stalled member will not
+    /// Logs what the member does about new damage, begins a repair from its own files, and ends the process if a stalled member will not
     /// be repaired. Its log would otherwise grow without a bound. Called periodically by one thread.
     public void tick(long nowNanos) {
         StoreDamage.Found found = damage.found();
         if (found == null) {
-            logged = false;
+            logged = null;
             return;
         }
-        if (!logged) {
-            logged = true;
+        State state = state(found);
+        if (logged == null || (state == State.ALONE && logged != state)) {
+            logged = state;
             LOG.warn(
                     "{} is damaged. {}. {}",
                     found.cause().file(),
-                    detail(state(found)),
-                    state(found) == State.REPEATED
+                    detail(found),
+                    state == State.REPEATED
                             ? "Replace the disk (docs/replace-a-disk.md)"
                             : "See LatticeStoreDamaged in docs/troubleshooting.md");
         }
+        if (!found.equals(beyondOwnFiles) && isDue() && replaying.compareAndSet(false, true)) {
+            Thread.ofPlatform().name("lattice-repair").daemon().start(() -> tryOwnFiles(found));
+        }
         StoreDamage.Stall stall = damage.stall();
+        // Without a store, the start fails.
         if (stall != null
                 && !isRepairable(found)
+                && member.hasStore()
                 && !member.isInstalling()
                 && nowNanos - stall.sinceNanos() >= EXIT_DELAY.toNanos()) {
             listener.failed(stall.what() + ": " + found.cause().getMessage(), stall.cause());
         }
     }
 
-    /// Returns the response to a leader's heartbeat, or to a request that begins with the log's first
-    /// entry. The former may be turned into a request for a snapshot.
-    public AppendEntriesReplyProto respond(
-            AppendEntriesRequestProto request, AppendEntriesReplyProto response) {
-        if (!isDue() || response.getResult() == AppendResult.NOT_LEADER) {
-            return response;
-        }
-        if (request.getEntriesCount() > 0) {
-            replayOwnLog();
-            return response;
-        }
-        long now = System.nanoTime();
-        if (response.getResult() != AppendResult.SUCCESS || now - askNanos < 0 || replaying.get()) {
-            return response;
-        }
-        askNanos = now + ASK_PAUSE.toNanos();
-        return SnapshotWire.askForRepair(response);
-    }
-
-    /// A leader of version 0.5.0 or earlier that has never made a checkpoint sends its whole log
-    /// instead. This member has the same entries.
-    private void replayOwnLog() {
-        if (replaying.compareAndSet(false, true)) {
-            Thread.ofPlatform().name("lattice-repair").daemon().start(this::rebuildFromLog);
-        }
-    }
-
-    private void rebuildFromLog() {
+    private void tryOwnFiles(StoreDamage.Found found) {
         working.lock();
         try {
-            if (isDue()) {
-                StoreRebuild.requireContinued(member.log(), -1);
-                try (DiskRoom _ = member.reserveForCopy()) {
-                    rebuild(null);
+            if (found.equals(damage.found()) && isDue()) {
+                switch (rebuild.fromOwnFiles(found.cause().file())) {
+                    case REBUILT -> LOG.info("rebuilt the store from this member's own files");
+                    case TOO_EARLY -> retryNanos = System.nanoTime() + ASK_PAUSE.toNanos();
+                    case NO_SOURCE -> beyondOwnFiles = found;
                 }
+                failure = null;
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (NoRoomException e) {
             noteFailure(e);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn(
+                    "cannot rebuild the damaged store from this member's own checkpoint and log, so only a leader's checkpoint can repair it. Check this node's disk. The cause: {}",
+                    e.toString());
+            beyondOwnFiles = found;
         } finally {
             working.unlock();
             replaying.set(false);
         }
+    }
+
+    /// Returns the response to a leader's heartbeat, which may be turned into a request for a snapshot.
+    public AppendEntriesReplyProto respond(AppendEntriesReplyProto response) {
+        if (!isDue()
+                || !Objects.equals(damage.found(), beyondOwnFiles)
+                || response.getResult() != AppendResult.SUCCESS
+                || System.nanoTime() - askNanos < 0) {
+            return response;
+        }
+        askNanos = System.nanoTime() + ASK_PAUSE.toNanos();
+        return SnapshotWire.askForRepair(response);
     }
 
     /// Handles one request of a snapshot transfer, as [SnapshotReceiver#receive] does. While a repair
@@ -325,13 +355,11 @@ public final class StoreRepair {
         }
     }
 
-    private void rebuild(@Nullable Checkpoint base) throws IOException {
-        StoreDamage.Found found = damage.found();
-        if (found != null) {
+    private void rebuild(Checkpoint base) throws IOException {
+        if (damage.isFound()) {
             failure = null;
             progress = "It is repairing itself, and is applying its log to the new store";
-            damage.stop("the store can't be repaired", found.cause());
-            member.rebuild(base);
+            var _ = rebuild.from(base);
         }
     }
 

@@ -18,7 +18,7 @@ public final class DamagedFileException extends StorageException {
     /// @param finding what is wrong with the file
     public DamagedFileException(Path file, String finding, @Nullable Throwable cause) {
         super(
-                "%s is damaged (%s). Replace this node's data as docs/replace-a-disk.md describes, or restore a backup if no other member has the data"
+                "%s is damaged (%s). If other members have the data, replace this node's as docs/replace-a-disk.md describes. Otherwise keep its directories, and run `lattice recover`"
                         .formatted(file, finding),
                 cause);
         this.file = file;

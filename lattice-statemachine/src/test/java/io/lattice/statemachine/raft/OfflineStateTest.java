@@ -17,11 +17,29 @@ import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.storage.BitFlips;
 import io.lattice.statemachine.storage.StoreOptions;
 import java.nio.file.Path;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class OfflineStateTest {
     private static final ClusterMember SURVIVOR = member(1, "n1");
+
+    private static final OfflineState.LogReader NO_LOG =
+            new OfflineState.LogReader() {
+                @Override
+                public long first() {
+                    return -1;
+                }
+
+                @Override
+                public boolean isDamaged() {
+                    return false;
+                }
+
+                @Override
+                public void read(Consumer<LogEntryProto> sink) {}
+            };
 
     @TempDir Path root;
 
@@ -50,7 +68,7 @@ class OfflineStateTest {
                         OfflineState.copyWhole(
                                 root.resolve("former"),
                                 StoreOptions.defaults(),
-                                _ -> {},
+                                NO_LOG,
                                 target,
                                 _ -> {}))
                 .hasMessageStartingWith(table + " is damaged");
@@ -92,7 +110,7 @@ class OfflineStateTest {
         Path target = root.resolve("target");
 
         LogPosition end =
-                OfflineState.copyWhole(former, StoreOptions.defaults(), _ -> {}, target, _ -> {});
+                OfflineState.copyWhole(former, StoreOptions.defaults(), NO_LOG, target, _ -> {});
 
         assertThat(end).isEqualTo(new LogPosition(1, 1));
         try (StateStore copy = StateStore.open(target, StoreOptions.defaults());

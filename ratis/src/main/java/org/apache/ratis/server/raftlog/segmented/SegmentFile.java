@@ -131,10 +131,7 @@ final class SegmentFile {
                             .formatted(file, index, cause),
                     cause);
         }
-        return new IOException(
-                "%s is damaged: entry %d can't be read (%s). If the other members have a majority, move this node's data and log directories aside, and it rejoins with their copy. Otherwise follow \"A damaged file\" in docs/troubleshooting.md"
-                        .formatted(file, index, cause),
-                cause);
+        return new DamagedSegmentException(file, index, cause);
     }
 
     /// Returns whether a system call has failed. Ratis reports wrong content with the same class.
