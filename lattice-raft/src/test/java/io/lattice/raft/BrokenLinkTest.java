@@ -1,5 +1,6 @@
 package io.lattice.raft;
 
+import java.util.concurrent.TimeoutException;
 import static io.lattice.raft.TestNodes.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -135,14 +136,9 @@ class BrokenLinkTest {
         leader.raiseLevel();
         nodes.stop(nodes.get(leader.settings().nodeId().equals("n1") ? "n2" : "n1"));
         TestNode follower = nodes.get("n3");
-        leader.put("key", "old");
         RaftView view = follower.handle().view();
-        // Announcements have a connection of their own, which cannot open without answers.
-        assertThat(leader.handle().peers().answering(List.of(view.raftId()), LIMIT.toNanos()).get())
-                .containsExactly(view.raftId());
 
-        link.loseAnswers();
-        follower.put("key", "new");
+        await().atMost(LIMIT).pollInSameThread().until(() -> commitsAlone(follower, leader));
 
         assertThat(follower.get("key")).isEqualTo("new");
         assertThat(leader.getLocally("key")).isEqualTo("old");
@@ -159,6 +155,26 @@ class BrokenLinkTest {
 
         assertThat(read.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo("new");
         nodes.assertNothingFatal();
+    }
+
+    /// Has the follower write while its acknowledgements are lost. An announcement is sent only once and may be dropped,
+    /// so if the write does not end soon, this method mends the link and returns false.
+    private boolean commitsAlone(TestNode follower, TestNode leader) throws Exception {
+        leader.put("key", "old");
+        // Announcements have a connection of their own, which cannot open without answers.
+        List<String> raftIds = List.of(follower.handle().view().raftId());
+        if (leader.handle().peers().answering(raftIds, LIMIT.toNanos()).get().isEmpty()) {
+            return false;
+        }
+        link.loseAnswers();
+        CompletableFuture<Long> put = follower.putAsync("key", "new");
+        try {
+            return put.get(1, TimeUnit.SECONDS) > 0;
+        } catch (TimeoutException unannounced) {
+            link.breakOff();
+            assertThat(put.get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isPositive();
+            return false;
+        }
     }
 
     /// Nothing else can be written before that entry is committed, and nobody but this follower is there to store it.
