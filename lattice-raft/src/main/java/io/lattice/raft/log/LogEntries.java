@@ -39,8 +39,15 @@ public record LogEntries(Path current, LogExtent extent, @Nullable String damage
         try {
             LogExtent extent = LogRepair.run(current, covered);
             read(current, _ -> {});
-            if (!made || !extent.isEmpty() || FileTrees.exists(current.resolve(TermFile.NAME))) {
+            if (!made || FileTrees.exists(current.resolve(TermFile.NAME))) {
                 return new LogEntries(current, extent, null);
+            }
+            if (!extent.isEmpty()) {
+                // A member deletes that file when it loses segments that it has acknowledged.
+                return new LogEntries(
+                        current,
+                        extent,
+                        "the file raft-meta is gone from the Raft log in " + current);
             }
         } catch (DamagedSegmentException | DirectoryException e) {
             damage = e.getMessage();

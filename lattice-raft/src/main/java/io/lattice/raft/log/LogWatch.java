@@ -83,10 +83,9 @@ public final class LogWatch implements AutoCloseable {
                 new IOException("its segments in " + folder + " were deleted or emptied");
         try {
             boolean alone = member.isSoleVoter();
-            if (!alone) {
-                // The member has acknowledged entries that no checkpoint will have, so it must
-                // rejoin.
-                Files.deleteIfExists(folder.resolve(TermFile.NAME));
+            // A member with peers has acknowledged entries that no checkpoint will have, so it must
+            // rejoin. The whole folder may be gone already.
+            if (!alone && Files.deleteIfExists(folder.resolve(TermFile.NAME))) {
                 FileTrees.sync(folder);
             }
             member.rescueState(cause);

@@ -167,10 +167,6 @@ public record StoppedMember(
                 folders.requireMembers(extent, covered);
             }
             new TermFile(folders.log()).verify();
-            if (!folders.hasLog() && founders.isLogMade(group.id())) {
-                // A member deletes that file when it loses segments that it has acknowledged.
-                damage = new Damage("the file raft-meta is gone from its Raft log", false, true);
-            }
         } catch (DamagedFile.RefusedException e) {
             damage = new Damage(describe(e.getMessage(), copy, node), false, false);
         }
