@@ -46,9 +46,11 @@ class MessageWordingTest {
                     // These are gRPC's and Ratis'.
                     "APPEND_ENTRIES onError",
                     "CANCELLED: client cancelled",
+                    "Failed to recognize",
                     "Failed to resolve name",
                     "HTTP status code 404",
                     "Keepalive failed",
+                    "Lost leadership on term",
                     "Network closed for unknown reason",
                     "TLS negotiation",
                     "exceeds maximum size",

@@ -2,6 +2,7 @@ package io.lattice.raft;
 
 import io.lattice.proto.command.CommandBatch;
 import io.lattice.raft.log.DelayedSync;
+import io.lattice.raft.metrics.BusyTime;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.raft.read.ApplyWait;
 import io.lattice.raft.write.Proposer;
@@ -39,6 +40,7 @@ final class ApplyEvents implements ApplyListener {
     private final Runnable active;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final DurationHistogram durations = DurationHistogram.ofDisk();
+    private final BusyTime busy = new BusyTime();
     private final AtomicLong leaders = new AtomicLong();
     private volatile @Nullable String lastLeader;
     private long beganNanos; // the updater's
@@ -71,6 +73,10 @@ final class ApplyEvents implements ApplyListener {
         return durations;
     }
 
+    BusyTime busy() {
+        return busy;
+    }
+
     /// Returns the CPU time that the apply thread has used, in milliseconds. A slow entry does not
     /// count as stuck while this value grows.
     long workedMs() {
@@ -93,6 +99,7 @@ final class ApplyEvents implements ApplyListener {
     @Override
     public void committed(LogPosition position, CommandBatch batch) {
         beganNanos = System.nanoTime();
+        busy.begin(beganNanos);
         applyThread = Thread.currentThread().threadId();
         proposer.committed(position, batch);
     }
@@ -100,6 +107,7 @@ final class ApplyEvents implements ApplyListener {
     @Override
     public void applied(LogPosition position, CommandBatch batch, List<List<Outcome>> outcomes) {
         long nanos = System.nanoTime() - beganNanos;
+        busy.end(beganNanos + nanos);
         durations.record(nanos);
         if (nanos > SLOW_NANOS) {
             Count.SLOW_APPLIES.increment();
@@ -121,6 +129,10 @@ final class ApplyEvents implements ApplyListener {
     }
 
     private void reached(LogPosition position) {
+        if (busy.isRunning()) {
+            // The entry was not applied, because the store was damaged.
+            busy.end(System.nanoTime());
+        }
         applyWait.advance(position.index());
         listeners.forEach(Runnable::run);
     }

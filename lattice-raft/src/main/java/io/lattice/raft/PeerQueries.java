@@ -17,6 +17,7 @@ import io.lattice.raft.peer.PeerSender;
 import io.lattice.raft.peer.PeerTraffic;
 import io.lattice.raft.ratis.RaftView;
 import io.lattice.raft.write.Voters;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -25,8 +26,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Sends requests to the other members of one Raft group. Thread-safe; no method blocks.
 public final class PeerQueries {
@@ -82,7 +85,9 @@ public final class PeerQueries {
     /// Measures the round-trip time to each of the other members.
     ///
     /// @param asked the Raft identities to skip; this method adds the members that it contacts
-    public void measureRoundTrips(Set<String> asked) {
+    /// @param results receives a member's node id, and the time or null if it did not respond; it must not block
+    public void measureRoundTrips(
+            Set<String> asked, BiConsumer<String, @Nullable Duration> results) {
         for (Member member : members.get()) {
             if (!member.raftId().equals(view.raftId()) && asked.add(member.raftId())) {
                 long began = System.nanoTime();
@@ -90,11 +95,13 @@ public final class PeerQueries {
                         member.raftId(),
                         PeerRequest.newBuilder().setTerm(TermRequest.getDefaultInstance()),
                         reply -> {
+                            long nanos = System.nanoTime() - began;
                             if (reply != null) {
-                                PeerTraffic.to(member.address())
-                                        .roundTrips()
-                                        .record(System.nanoTime() - began);
+                                PeerTraffic.to(member.address()).roundTrips().record(nanos);
                             }
+                            results.accept(
+                                    member.nodeId(),
+                                    reply == null ? null : Duration.ofNanos(nanos));
                         });
             }
         }

@@ -1,6 +1,8 @@
 package io.lattice.raft;
 
+import io.lattice.raft.metrics.BusyTime;
 import io.lattice.raft.metrics.DurationHistogram;
+import io.lattice.raft.metrics.GroupWork;
 import io.lattice.raft.metrics.LibraryMetrics;
 import io.lattice.raft.metrics.PeerLink;
 import io.lattice.raft.peer.PeerTraffic;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class RaftMetrics {
     private final RaftView view;
     private final ApplyEvents applyEvents;
+    private volatile @Nullable GroupWork work;
 
     RaftMetrics(RaftView view, ApplyEvents applyEvents) {
         this.view = view;
@@ -30,6 +33,19 @@ public final class RaftMetrics {
     /// Returns the histogram of the Raft log's fsync durations.
     public DurationHistogram syncs() {
         return RatisRegistries.syncs(view.memberId());
+    }
+
+    /// Returns the clocks of the member's work. Once its log is open, this costs one volatile read.
+    public GroupWork work() {
+        GroupWork known = work;
+        if (known == null) {
+            known =
+                    RatisRegistries.flushesIfOpen(view.memberId())
+                            .map(flushes -> new GroupWork(flushes.busy(), applyEvents.busy()))
+                            .orElse(null);
+            work = known;
+        }
+        return known != null ? known : new GroupWork(new BusyTime(), applyEvents.busy());
     }
 
     /// Returns the age of the log's fsync in flight, or 0 if there is none.

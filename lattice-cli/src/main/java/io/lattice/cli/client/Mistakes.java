@@ -9,6 +9,7 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateExpiredException;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,18 @@ final class Mistakes {
     static final class NoClientPortException extends Exception {
         private static final long serialVersionUID = 1L;
     }
+
+    /// What to do about etcd's errors that say neither whom they concern nor what helps, by their texts.
+    private static final Map<String, String> ADVICE =
+            Map.of(
+                    Refusal.AUTH_FAILED.text(),
+                    "check the name and the password of --user, and that the user belongs to this tenant",
+                    Refusal.NO_SPACE.text(),
+                    "the tenant has reached its storage quota. `lattice status` says how to free space",
+                    Refusal.CORRUPT.text(),
+                    "the tenant has the alarm CORRUPT. `lattice status` says what to do",
+                    Refusal.TOO_MANY_REQUESTS.text(),
+                    "a rate quota or a limit refuses the call, or the node is overloaded. `lattice top` shows the busiest clients");
 
     private Mistakes() {}
 
@@ -75,7 +88,8 @@ final class Mistakes {
             return status.getDescription()
                     + "; the cluster has users, but none is named like the common name of this certificate. Give --user root, or add that user with `etcdctl --user root user add NAME --no-password` and `etcdctl --user root user grant-role NAME root`";
         }
-        return lasting(status);
+        String advice = ADVICE.get(String.valueOf(status.getDescription()));
+        return advice != null ? status.getDescription() + "; " + advice : lasting(status);
     }
 
     private static boolean has(Status status, Class<? extends Throwable> kind) {

@@ -12,13 +12,18 @@ import io.lattice.cli.inspect.KeyVersions;
 import io.lattice.cli.inspect.LoadDimension;
 import io.lattice.cli.inspect.LoadRates;
 import io.lattice.cli.inspect.LoadSampler;
+import io.lattice.cli.inspect.NodeCalls;
 import io.lattice.cli.inspect.Nodes;
 import io.lattice.cli.inspect.RecentChanges;
 import io.lattice.cli.inspect.RevisionTimes;
 import io.lattice.cli.inspect.SpaceScan;
 import io.lattice.cli.inspect.ValueSearch;
 import io.lattice.cli.inspect.WatchStreams;
+import io.lattice.cli.past.PastCharts;
+import io.lattice.cli.past.PastLoad;
+import io.lattice.cli.past.Records;
 import io.lattice.proto.console.ChangesQuery;
+import io.lattice.proto.console.ChartQuery;
 import io.lattice.proto.console.ClusterView;
 import io.lattice.proto.console.ConsoleSession;
 import io.lattice.proto.console.KeyEdit;
@@ -38,11 +43,13 @@ import io.lattice.proto.inspect.LeasesResponse;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.UsageRequest;
 import io.lattice.proto.inspect.WatchersRequest;
+import io.lattice.server.record.RecordFolder;
 import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -123,7 +130,12 @@ final class ConsoleCalls {
                     case "moment" -> moment(parse(json, MomentQuery.newBuilder()).build());
                     case "space" ->
                             space(parse(json, UsageRequest.newBuilder()).build(), responses);
-                    case "load" -> load(parse(json, LoadQuery.newBuilder()).getBy());
+                    case "load" -> load(parse(json, LoadQuery.newBuilder()).build());
+                    case "charts" ->
+                            PastCharts.of(
+                                    Records.of(new NodeCalls(nodes)),
+                                    Instant.now().getEpochSecond(),
+                                    parse(json, ChartQuery.newBuilder()).getSeconds());
                     case "watchers" -> WatchStreams.of(nodes);
                     case "renewers" ->
                             WatchStreams.renewers(
@@ -177,7 +189,8 @@ final class ConsoleCalls {
         return edits;
     }
 
-    private LoadView load(String by) throws IOException, InterruptedException {
+    private LoadView load(LoadQuery query) throws IOException, InterruptedException {
+        String by = query.getBy();
         LoadDimension dimension =
                 Enums.getIfPresent(LoadDimension.class, by.toUpperCase(Locale.ROOT)).orNull();
         if (dimension == null) {
@@ -186,7 +199,18 @@ final class ConsoleCalls {
                             .formatted(by),
                     null);
         }
-        return LoadRates.of(List.of(sampler.sample(SAMPLE_WAIT)), dimension);
+        if (query.getAt().isEmpty()) {
+            return LoadRates.of(List.of(sampler.sample(SAMPLE_WAIT)), dimension);
+        }
+        if (dimension == LoadDimension.CONNECTION) {
+            throw CallRefusedException.bad(PastLoad.NO_CONNECTIONS, null);
+        }
+        long second = second(query.getAt(), query.getZone(), "time");
+        return PastLoad.of(
+                Records.of(new NodeCalls(nodes)),
+                second,
+                Math.max(query.getSeconds(), RecordFolder.INTERVAL_SECONDS),
+                dimension);
     }
 
     private SpaceProgress space(UsageRequest request, Consumer<Message> responses)
@@ -205,16 +229,25 @@ final class ConsoleCalls {
         if (revision != null && revision > 0) {
             return MomentView.newBuilder().setRevision(revision).build();
         }
-        long second;
-        try {
-            ZoneId zone = query.getZone().isEmpty() ? ZoneOffset.UTC : ZoneId.of(query.getZone());
-            second = Moments.parse(text, ZonedDateTime.now(zone));
-        } catch (IllegalArgumentException | DateTimeException e) {
-            throw CallRefusedException.bad("not a usable revision or time: " + e.getMessage(), e);
-        }
+        long second = second(text, query.getZone(), "revision or time");
         return MomentView.newBuilder()
                 .setRevision(RevisionTimes.revisionAt(cluster, second))
                 .setSecond(second)
                 .build();
+    }
+
+    /// Returns the second that a text names.
+    ///
+    /// @param zone the zone of a time that names none, or empty for UTC
+    /// @param expected what the text should have been, for the error
+    private static long second(String text, String zone, String expected)
+            throws CallRefusedException {
+        try {
+            return Moments.parse(
+                    text, ZonedDateTime.now(zone.isEmpty() ? ZoneOffset.UTC : ZoneId.of(zone)));
+        } catch (IllegalArgumentException | DateTimeException e) {
+            throw CallRefusedException.bad(
+                    "not a usable %s: %s".formatted(expected, e.getMessage()), e);
+        }
     }
 }

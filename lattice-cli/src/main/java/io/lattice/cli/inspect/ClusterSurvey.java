@@ -59,6 +59,7 @@ public final class ClusterSurvey {
                 .forEach(group -> groups.putIfAbsent(group.getName(), group));
         groups.values().forEach(this::addRoles);
         groups.values().forEach(this::addDamage);
+        Nodes.values(answers).forEach(this::addHistoryShares);
         nodes.values().forEach(view::addNodes);
         view.addAllGroups(groups.values()).addAllTenants(ordered(view.getTenant()));
         List<Finding> findings = Findings.of(view, answers);
@@ -159,6 +160,19 @@ public final class ClusterSurvey {
                                     ? other
                                     : one);
         }
+    }
+
+    /// Only a leader measures the history, and a follower may have reported a later revision.
+    private void addHistoryShares(NodeReport report) {
+        report.getTenantsList().stream()
+                .filter(TenantReport::hasHistoryPercent)
+                .forEach(measured ->
+                        tenants.computeIfPresent(
+                                measured.getName(),
+                                (_, shown) ->
+                                        shown.toBuilder()
+                                                .setHistoryPercent(measured.getHistoryPercent())
+                                                .build()));
     }
 
     /// A member may say that it is damaged before any health report does, or without one.

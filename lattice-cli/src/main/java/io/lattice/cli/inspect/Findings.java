@@ -275,7 +275,7 @@ final class Findings {
             case "slow_disk" -> "Check the disk of its Raft log.";
             case "starved" -> "Check its CPU limit, its memory and the other load on its machine.";
             case "unreachable", "cut_off" ->
-                    "Check the network and the firewalls between the Raft ports.";
+                    "Look for \"gives no response\" and \"rejected connection\" in the nodes' logs, which name a refused certificate or a wrong address. Otherwise check the network and the firewalls between the Raft ports.";
             default -> "Check its load, its disks and its link to the leader.";
         };
     }

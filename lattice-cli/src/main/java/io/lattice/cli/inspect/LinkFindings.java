@@ -70,7 +70,7 @@ record LinkFindings(ClusterViewOrBuilder view, FindingList findings) {
         if (!running.isEmpty()) {
             findings.warning(
                     "Node %s gets no response from %s.".formatted(report.getNode(), running),
-                    "Unless a node is just starting, check the network and the firewalls between the Raft ports.");
+                    "Unless a node is just starting, look for \"gives no response\" in its log, which names a refused certificate or a wrong address. Otherwise check the network and the firewalls between the Raft ports.");
         }
     }
 

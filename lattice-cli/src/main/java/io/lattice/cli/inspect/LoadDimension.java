@@ -19,6 +19,9 @@ public enum LoadDimension {
 
     /// Returns the name of the group to which a row belongs.
     String nameOf(LoadRow row) {
+        if (row.getTenant().isEmpty() && (this != METHOD || row.getMethod().isEmpty())) {
+            return "(other tenants)";
+        }
         if (row.getMethod().isEmpty() && this != TENANT) {
             return "(other, in tenant " + row.getTenant() + ")";
         }

@@ -1,5 +1,6 @@
 package io.lattice.cli.inspect;
 
+import io.lattice.gateway.inspect.LoadRows;
 import io.lattice.proto.console.LoadRate;
 import io.lattice.proto.console.LoadView;
 import io.lattice.proto.inspect.LoadResponse;
@@ -8,13 +9,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /// Turns samples of the load into rates. Each node's sums are divided by the time that they cover.
 public final class LoadRates {
     private static final int ROWS_MAX = 1_000;
-    private static final Set<String> WRITES = Set.of("Put", "DeleteRange", "Txn");
 
     private final LoadRate.Builder rate = LoadRate.newBuilder();
     private long timedCalls;
@@ -61,8 +60,7 @@ public final class LoadRates {
         rate.setCalls(rate.getCalls() + row.getCalls())
                 .setReceivedBytes(rate.getReceivedBytes() + row.getReceivedBytes())
                 .setCallsPerSecond(rate.getCallsPerSecond() + calls)
-                .setWritesPerSecond(
-                        rate.getWritesPerSecond() + (WRITES.contains(row.getMethod()) ? calls : 0))
+                .setWritesPerSecond(rate.getWritesPerSecond() + (LoadRows.isWrite(row) ? calls : 0))
                 .setErrorsPerSecond(rate.getErrorsPerSecond() + (double) row.getErrors() / seconds)
                 .setRefusedPerSecond(
                         rate.getRefusedPerSecond() + (double) row.getRefused() / seconds)

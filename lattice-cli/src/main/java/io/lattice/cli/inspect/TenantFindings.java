@@ -77,8 +77,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
                         findings.warning(
                                 "At its recent rate of growth, tenant %s reaches its storage quota in %s."
                                         .formatted(tenant.getName(), FindingList.time(seconds)),
-                                usageAdvice(tenant)
-                                        + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`."));
+                                spaceAdvice(tenant)));
     }
 
     void checkAlarms(TenantReport tenant) {
@@ -93,21 +92,39 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
         if (tenant.getAlarmsList().contains(AlarmType.NOSPACE.name())) {
             findings.problem(
                     "LatticeNoSpace",
-                    "Tenant %s is full (alarm NOSPACE), and its writes are refused."
-                            .formatted(tenant.getName()),
+                    "Tenant %s is full (alarm NOSPACE), and its writes are refused.%s"
+                            .formatted(tenant.getName(), history(tenant)),
                     usageAdvice(tenant)
-                            + " Free space and disarm the alarm as docs/free-space.md describes.");
+                            + " Free space and disarm the alarm as docs/free-space.md describes. "
+                            + compactionAdvice(tenant));
         } else if (tenant.getQuotaBytes() > 0
                 && tenant.getStoredBytes() > QUOTA_SHARE_MAX * (double) tenant.getQuotaBytes()) {
             findings.warning(
-                    "Tenant %s uses %s of its quota of %s."
+                    "Tenant %s uses %s of its quota of %s.%s"
                             .formatted(
                                     tenant.getName(),
                                     Table.bytes(tenant.getStoredBytes()),
-                                    Table.limit(tenant.getQuotaBytes())),
-                    usageAdvice(tenant)
-                            + " Compact its history, or raise the quota with `lattice tenant set NAME --stored-bytes SIZE`.");
+                                    Table.limit(tenant.getQuotaBytes()),
+                                    history(tenant)),
+                    spaceAdvice(tenant));
         }
+    }
+
+    private static String history(TenantReport tenant) {
+        return tenant.hasHistoryPercent()
+                ? " %d %% of its data is history, which a compaction frees."
+                        .formatted(tenant.getHistoryPercent())
+                : " How much of its data is history is not measured yet.";
+    }
+
+    private static String compactionAdvice(TenantReport tenant) {
+        return "To discard history automatically once it is an hour old, run `lattice tenant set %s --keep-history 1h --space-recovery automatic`."
+                .formatted(tenant.getName());
+    }
+
+    private String spaceAdvice(TenantReport tenant) {
+        return "%s %s To raise the quota, run `lattice tenant set %s --stored-bytes SIZE`."
+                .formatted(usageAdvice(tenant), compactionAdvice(tenant), tenant.getName());
     }
 
     private String usageAdvice(TenantReport tenant) {

@@ -159,7 +159,7 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
         String share = count + " of " + Table.count(Math.max(excess.getCount(), excess.getTotal()));
         String lately = "In the last %s, ".formatted(FindingList.time(excess.getSeconds()));
         String whoFails =
-                "Run `lattice top` to see which clients get errors. The metric lattice_adapter_etcd_errors_total shows the status codes.";
+                "Run `lattice status --since 10m` to see the errors, and `lattice top` to see which clients get them.";
         switch (excess.getKind()) {
             case FAILED_CALLS ->
                     findings.warning(
@@ -220,6 +220,10 @@ record VitalFindings(ClusterViewOrBuilder view, List<NodeReport> reports, Findin
                                     + "the rate quota of tenant %s refused %s calls on node %s."
                                             .formatted(excess.getSubject(), count, node),
                             "Run `lattice top` to find the busiest clients. Reduce their load, or raise the quota with `lattice tenant set`.");
+            case SLOW_CALLS ->
+                    findings.warning(
+                            lately + "%s requests to node %s were slow.".formatted(share, node),
+                            "Run `lattice status --since 10m` to see what is unusual, and `lattice top` to see the clients.");
             case UNRECOGNIZED ->
                     findings.warning(
                             "Node %s reports a kind of problem that this version of `lattice` does not know."

@@ -40,7 +40,13 @@ record Losses(SurveyedGroup group, DataCopy kept) {
         }
         Set<String> unread = Sets.filter(emptied, group::isUnread);
         if (!unread.isEmpty()) {
-            losses.add("any writes that only " + have(unread) + ", whose data could not be read");
+            losses.add(
+                    "any writes that only %s, whose data could not be read%s"
+                            .formatted(
+                                    have(unread),
+                                    kept.serves()
+                                            ? " (none that the running members have acknowledged, because they have those)"
+                                            : ""));
         }
         return losses;
     }

@@ -107,6 +107,11 @@ public final class Table {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
+    /// Prints a measured value, with one decimal place if it is below ten.
+    public static String rate(double value) {
+        return String.format(Locale.ROOT, value == 0 || value >= 10 ? "%,.0f" : "%.1f", value);
+    }
+
     /// Prints a size that somebody has set, with a binary unit if it is a round number of those.
     public static String limit(long bytes) {
         int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);

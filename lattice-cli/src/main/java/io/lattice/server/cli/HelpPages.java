@@ -51,7 +51,7 @@ final class HelpPages {
     static final List<Group> GROUPS =
             List.of(
                     new Group("Run a node", "start init cert config resize enable-auth"),
-                    new Group("Inspect a cluster", "status top du history console"),
+                    new Group("Inspect a cluster", "status top du history console support-bundle"),
                     new Group(
                             "Manage tenants, clients, nodes and groups",
                             "tenant client cluster node group balance catalog cp"),

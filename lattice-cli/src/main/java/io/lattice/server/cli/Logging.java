@@ -76,6 +76,8 @@ final class Logging {
                 .setLevel(form == LogForm.ETCD ? level(telemetry.logLevel()) : Level.OFF);
         if (root.getLevel().toInt() < Level.INFO_INT) {
             LOG_SECRETS.forEach(name -> context.getLogger(name).setLevel(Level.INFO));
+        } else {
+            RatisLines.install(context);
         }
         telemetry
                 .logOutputs()
@@ -83,7 +85,6 @@ final class Logging {
                 .forEach(target -> {
                     Appender<ILoggingEvent> appender = appender(context, telemetry, form, target);
                     appender.addFilter(new LateLines());
-                    appender.addFilter(new CancelledAppends());
                     root.addAppender(appender);
                 });
         auditLog(context, telemetry.auditLog());
@@ -99,19 +100,6 @@ final class Logging {
             return context.getLogger(line.getLoggerName()).isEnabledFor(line.getLevel())
                     ? FilterReply.NEUTRAL
                     : FilterReply.DENY;
-        }
-    }
-
-    /// A filter that drops Ratis' warning of a stream that the leader has cancelled, as each leader
-    /// does when it stops or steps down. The node reports a lost peer and a new leader itself.
-    private static final class CancelledAppends extends Filter<ILoggingEvent> {
-        @Override
-        public FilterReply decide(ILoggingEvent line) {
-            return line.getLoggerName().endsWith(".GrpcServerProtocolService")
-                            && line.getFormattedMessage().contains("APPEND_ENTRIES onError")
-                            && line.getFormattedMessage().endsWith("CANCELLED: client cancelled")
-                    ? FilterReply.DENY
-                    : FilterReply.NEUTRAL;
         }
     }
 

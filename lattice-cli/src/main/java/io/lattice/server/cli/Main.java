@@ -1,6 +1,7 @@
 package io.lattice.server.cli;
 
 import io.lattice.cli.client.TlsWarmUp;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.raft.connections.EventLoops;
 import io.lattice.server.backup.objects.FileFailures;
@@ -153,7 +154,10 @@ public final class Main {
         if (failure instanceof FileSystemException file && file.getReason() == null) {
             message += ": " + FileFailures.reason(file);
         }
-        err.println("lattice: " + (message == null ? failure.toString() : message));
+        err.println(
+                "lattice: "
+                        + Sentences.withOneInternalError(
+                                message == null ? failure.toString() : message));
         if (failure instanceof IllegalStateException || failure instanceof NullPointerException) {
             err.println(
                     "lattice: this error is unexpected. Unless it names a cause, report a bug with the command and the output of `lattice version`.");

@@ -185,7 +185,7 @@ final class NodeRunner {
                 text = Sentences.clause(text) + "; caused by " + describeAlone(cause);
             }
         }
-        return text;
+        return Sentences.withOneInternalError(text);
     }
 
     /// Describes one exception. Includes its class name unless it is a plain `IOException`, because

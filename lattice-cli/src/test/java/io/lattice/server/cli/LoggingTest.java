@@ -167,6 +167,28 @@ class LoggingTest {
     }
 
     @Test
+    void theLinesOfRatisSayWhatTheyMean() {
+        log(LogLevel.INFO, false);
+        var ratis = LoggerFactory.getLogger("org.apache.ratis.server.RaftServer");
+
+        ratis.warn(
+                "Unexpected long sleep: sleep {} but took extra {} (> threshold = {})",
+                "900ms",
+                "2500000000ns",
+                "300ms");
+        ratis.warn(
+                "n3@group-1: Failed to recognize n1 as leader for APPEND_ENTRIES since peerTerm = 1 < currentTerm = 2");
+        ratis.error("something else", new IllegalStateException("its cause"));
+
+        assertThat(captured())
+                .contains(
+                        "this process did not run for about 2500 ms",
+                        "Ratis says: something else",
+                        "its cause")
+                .doesNotContain("long sleep", "Failed to recognize");
+    }
+
+    @Test
     void javaLoggingGoesTheSameWay() {
         log(LogLevel.INFO, false);
 

@@ -22,6 +22,7 @@ public final class Admitted {
     private final Connection connection;
     private final Tenant tenant;
     private final String method;
+    private final CallTrace trace = new CallTrace(System.nanoTime());
 
     /// Whether the call relies on the client being a listed administrator, and not the tenant's client.
     private final boolean maintenance;
@@ -214,6 +215,10 @@ public final class Admitted {
 
     public ClientId id() {
         return id;
+    }
+
+    public CallTrace trace() {
+        return trace;
     }
 
     public Client client() {

@@ -4,6 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Embeds a message in another one. A message ends with a full stop only if it has several sentences.
 public final class Sentences {
+    private static final String INTERNAL_ERROR = "internal error: ";
+
     private Sentences() {}
 
     /// Returns a message without its final full stop.
@@ -16,5 +18,13 @@ public final class Sentences {
     public static String join(@Nullable String message, String sentences) {
         String text = clause(message);
         return text + (text.endsWith("?") ? " " : ". ") + sentences;
+    }
+
+    /// Returns a message that says "internal error: " at most once, although its parts may each say so.
+    public static String withOneInternalError(String message) {
+        String[] parts = message.split(INTERNAL_ERROR, 2);
+        return parts.length < 2
+                ? message
+                : parts[0] + INTERNAL_ERROR + parts[1].replace(INTERNAL_ERROR, "");
     }
 }

@@ -3,6 +3,7 @@ package io.lattice.gateway.auth;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.AuditLog;
 import io.lattice.gateway.rpc.TokenWitness;
@@ -70,7 +71,7 @@ public final class Credentials implements Caller {
     /// @param commonName null if the client has no certificate or the certificate must not identify
     ///     a user
     Credentials(Tokens tokens, Tenant tenant, Metadata headers, @Nullable String commonName) {
-        this(tokens, tenant, AuthToken.of(headers), commonName, AuditLog.userNote(), false);
+        this(tokens, tenant, AuthToken.of(headers), commonName, CallTrace.userNote(), false);
     }
 
     /// Returns a context for a call that may outlive its token. The call keeps the user for whom

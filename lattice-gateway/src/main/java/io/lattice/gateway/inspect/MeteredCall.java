@@ -1,132 +1,156 @@
 package io.lattice.gateway.inspect;
 
+import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.lattice.gateway.admission.ClientId;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.RefusedMessage;
-import io.lattice.gateway.admission.Tenant;
-import io.lattice.gateway.audit.AuditLog;
-import io.lattice.gateway.methods.MethodTrait;
+import io.lattice.gateway.audit.AuditedFields;
 import io.lattice.gateway.methods.ServerFailures;
-import io.lattice.gateway.routing.TenantFence;
-import io.lattice.gateway.security.ClientName;
 import io.lattice.gateway.watch.WatchFrame;
-import io.lattice.gateway.wire.ClientAddresses;
 import io.lattice.gateway.wire.GoneClients;
 import io.lattice.gateway.wire.LongMessage;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicInteger;
+import io.lattice.proto.inspect.StageTime.Stage;
 import org.jspecify.annotations.Nullable;
 
-/// Adds one call to the [LoadMeter]. A call with a single request counts when it ends or first
-/// responds, because its user is known only then. The requests of a stream count as they arrive.
+/// Times a call with a single request, and adds it to the [LoadMeter] when its response has left or its client has gone.
 ///
-/// Requests arrive on the event loop, and the service may respond from any thread.
+/// The call begins and ends on the event loop. The service responds from any thread, before the end unless the client has gone.
 final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private static final int NOT_PENDING = -1;
+    /// A larger request may be slow to arrive. It is not kept, because it would outlast its claim on the node's memory.
+    private static final int SMALL_BYTES_MAX = 16 << 10;
 
+    private static final int REQUEST_CHARS_MAX = 1_000;
+    private static final int ERROR_CHARS_MAX = 80;
+
+    private final Metadata headers;
+    private final LoadMeter.CallSource source;
     private final LoadMeter meter;
-    private final String tenant = Tenant.current().name();
-    private final long beganNanos;
+    private final CallTrace trace = CallTrace.current();
+    private @Nullable Message smallRequest;
+    private String largeRequest = "";
+    private @Nullable ByteString prefix;
+    private long receivedBytes;
+    private long sentBytes;
+    private Status status = Status.CANCELLED;
 
-    /// The size of a single request that was not counted yet.
-    private final AtomicInteger pendingBytes;
-
-    private volatile String user = "";
-    private volatile @Nullable ByteString prefix;
-
-    MeteredCall(ServerCall<Q, A> call, LoadMeter meter) {
+    MeteredCall(
+            ServerCall<Q, A> call, Metadata headers, LoadMeter.CallSource source, LoadMeter meter) {
         super(call);
+        this.headers = headers;
+        this.source = source;
         this.meter = meter;
-        // A call that fails before its request has arrived counts too.
-        this.pendingBytes =
-                new AtomicInteger(
-                        call.getMethodDescriptor().getType().clientSendsOneMessage()
-                                ? 0
-                                : NOT_PENDING);
-        this.beganNanos = meter.nanos();
     }
 
-    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
-        AuditLog.UserNote audit = AuditLog.userNote();
-        Context noting =
-                AuditLog.noting(
-                        Context.current(),
-                        name -> {
-                            user = name;
-                            audit.user(name);
-                        });
-        Context outer = noting.attach();
-        try {
-            return new Requests(next.startCall(this, headers), headers);
-        } finally {
-            noting.detach(outer);
+    Listener<Q> start(ServerCallHandler<Q, A> next) {
+        return new SimpleForwardingServerCallListener<>(next.startCall(this, headers)) {
+            @Override
+            public void onMessage(Q message) {
+                receive(message);
+                super.onMessage(message);
+            }
+
+            @Override
+            public void onComplete() {
+                super.onComplete();
+                end(false);
+            }
+
+            @Override
+            public void onCancel() {
+                // Before the service responds to the cancellation.
+                try {
+                    end(true);
+                } finally {
+                    super.onCancel();
+                }
+            }
+        };
+    }
+
+    private void receive(Q message) {
+        prefix = RequestPrefixes.with(null, message);
+        receivedBytes = bytes(message);
+        if (message instanceof Message request) {
+            if (receivedBytes <= SMALL_BYTES_MAX) {
+                smallRequest = request;
+            } else {
+                largeRequest = describe(request);
+                trace.continueIn(Stage.SENDING);
+                trace.enter(Stage.EXECUTING);
+            }
         }
     }
 
-    /// Returns this call's row with its request counted, or null if nobody looks.
-    private LoadTable.@Nullable Sums row() {
-        int requestBytes = pendingBytes.getAndSet(NOT_PENDING);
-        LoadTable table = meter.table();
-        if (table == null) {
-            return null;
-        }
-        LoadTable.Sums row = table.row(label(this, tenant, user, prefix));
-        if (requestBytes != NOT_PENDING) {
-            row.addRequest(requestBytes);
-        }
-        return row;
-    }
-
-    static LoadTable.Label label(
-            ServerCall<?, ?> call, String tenant, String user, @Nullable ByteString prefix) {
-        return new LoadTable.Label(
-                tenant,
-                ClientId.shortened(
-                        Objects.requireNonNullElse(
-                                call.getAttributes().get(ClientName.COMMON), "")),
-                ClientId.shortened(user),
-                ClientAddresses.of(call.getAttributes()),
-                String.valueOf(call.getMethodDescriptor().getBareMethodName()),
-                prefix);
+    private static String describe(Message request) {
+        return Ascii.truncate(AuditedFields.of(request), REQUEST_CHARS_MAX, "…");
     }
 
     @Override
     public void sendMessage(A message) {
-        LoadTable.Sums row = row();
-        if (row != null) {
-            row.addResponse(
-                    bytes(message), message instanceof WatchFrame frame ? frame.events() : 0);
-        }
+        sentBytes += bytes(message);
         super.sendMessage(message);
     }
 
     @Override
-    public void close(Status status, Metadata trailers) {
-        LoadTable.Sums row = row();
-        countFailure(row, status.getCode());
-        if (row != null && !TenantFence.isLasting(getMethodDescriptor())) {
-            row.addTime(meter.nanos() - beganNanos);
-        }
-        super.close(status, trailers);
+    public void close(Status ended, Metadata trailers) {
+        status = ended;
+        trace.enter(Stage.SENDING);
+        super.close(ended, trailers);
     }
 
-    private void countFailure(LoadTable.@Nullable Sums row, Status.Code code) {
-        if (row != null
-                && ServerFailures.include(
-                        code, MethodTrait.UNTIMED.appliesTo(getMethodDescriptor()))) {
-            row.addError();
+    private void end(boolean cancelled) {
+        trace.enter(Stage.SENDING);
+        long nanos = trace.elapsedNanos();
+        // A client may leave as soon as it has an error.
+        Status outcome =
+                cancelled && (status.isOk() || status.getCode() == Status.Code.CANCELLED)
+                        ? GoneClients.codeOfCancelled(nanos, headers).toStatus()
+                        : status;
+        boolean slow = meter.slow().isSlow(nanos);
+        LoadTable.Label label = source.label(trace.user(), prefix);
+        LoadTable.Sums row = meter.table().row(label, receivedBytes + sentBytes);
+        row.addCall(receivedBytes, sentBytes, trace, slow);
+        countFailure(row, outcome, false);
+        if (slow) {
+            meter.slow()
+                    .log(
+                            new SlowRequests.SlowCall(
+                                    getMethodDescriptor().getFullMethodName(),
+                                    label,
+                                    headers,
+                                    outcome.getCode(),
+                                    receivedBytes,
+                                    sentBytes,
+                                    trace,
+                                    () ->
+                                            smallRequest == null
+                                                    ? largeRequest
+                                                    : describe(smallRequest)));
         }
     }
 
-    private static int bytes(Object message) {
+    /// Counts a status if it is a failure. Only etcd's texts are kept, because others may quote names.
+    static void countFailure(LoadTable.Sums row, Status status, boolean untimed) {
+        boolean ofServer = ServerFailures.include(status.getCode(), untimed);
+        if (ofServer || status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+            String text = String.valueOf(status.getDescription());
+            row.addFailure(
+                    ofServer,
+                    text.startsWith("etcdserver: ")
+                            ? Ascii.truncate(text, ERROR_CHARS_MAX, "…")
+                            : status.getCode().name());
+        }
+    }
+
+    static int bytes(Object message) {
         return switch (message) {
             case MessageLite whole -> whole.getSerializedSize();
             case LongMessage inParts -> inParts.length();
@@ -134,38 +158,5 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
             case RefusedMessage refused -> refused.bytes();
             default -> 0;
         };
-    }
-
-    private final class Requests extends SimpleForwardingServerCallListener<Q> {
-        private final Metadata headers;
-
-        Requests(Listener<Q> service, Metadata headers) {
-            super(service);
-            this.headers = headers;
-        }
-
-        @Override
-        public void onMessage(Q message) {
-            prefix = RequestPrefixes.with(prefix, message);
-            if (getMethodDescriptor().getType().clientSendsOneMessage()) {
-                pendingBytes.set(bytes(message));
-            } else {
-                LoadTable.Sums row = row();
-                if (row != null) {
-                    row.addRequest(bytes(message));
-                }
-            }
-            super.onMessage(message);
-        }
-
-        /// Counts a request that its client has given up on.
-        @Override
-        public void onCancel() {
-            if (pendingBytes.get() != NOT_PENDING) {
-                countFailure(
-                        row(), GoneClients.codeOfCancelled(meter.nanos() - beganNanos, headers));
-            }
-            super.onCancel();
-        }
     }
 }

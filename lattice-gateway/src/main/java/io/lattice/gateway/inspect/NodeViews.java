@@ -15,19 +15,23 @@ import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.rpc.Reply;
+import io.lattice.proto.inspect.DiagnosticsRequest;
+import io.lattice.proto.inspect.DiagnosticsResponse;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.inspect.LoadRequest;
 import io.lattice.proto.inspect.LoadResponse;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.RecordRequest;
+import io.lattice.proto.inspect.RecordResponse;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.peer.ViewRequest;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the calls of `Inspect` that describe a single node: Watchers, Load and
-/// Status.
+/// Serves the calls of `Inspect` that describe a single node: Watchers, Load, Status,
+/// ReadRecord and Diagnostics.
 ///
 /// Only the tenant's group knows its users, and this node need not belong to it. Such a call is
 /// therefore routed like any other, and the group's [#authorization] responds with an empty message
@@ -38,7 +42,9 @@ public final class NodeViews implements ServerInterceptor {
             Set.of(
                     InspectGrpc.getWatchersMethod().getFullMethodName(),
                     InspectGrpc.getLoadMethod().getFullMethodName(),
-                    InspectGrpc.getStatusMethod().getFullMethodName());
+                    InspectGrpc.getStatusMethod().getFullMethodName(),
+                    InspectGrpc.getReadRecordMethod().getFullMethodName(),
+                    InspectGrpc.getDiagnosticsMethod().getFullMethodName());
 
     /// The header with which a client asks about another node than the one that it calls.
     public static final Metadata.Key<String> NODE =
@@ -62,6 +68,12 @@ public final class NodeViews implements ServerInterceptor {
                         InspectGrpc.getLoadMethod(), responding(LoadResponse.getDefaultInstance()))
                 .addMethod(
                         InspectGrpc.getStatusMethod(), responding(NodeReport.getDefaultInstance()))
+                .addMethod(
+                        InspectGrpc.getReadRecordMethod(),
+                        responding(RecordResponse.getDefaultInstance()))
+                .addMethod(
+                        InspectGrpc.getDiagnosticsMethod(),
+                        responding(DiagnosticsResponse.getDefaultInstance()))
                 .build();
     }
 
@@ -96,6 +108,10 @@ public final class NodeViews implements ServerInterceptor {
             case LoadRequest since -> views.ask(viewer, node, view.setLoad(since)).getLoad();
             case NodeReportRequest status ->
                     views.ask(viewer, node, view.setStatus(status)).getStatus();
+            case RecordRequest period ->
+                    views.ask(viewer, node, view.setRecord(period)).getRecord();
+            case DiagnosticsRequest part ->
+                    views.ask(viewer, node, view.setDiagnostics(part)).getDiagnostics();
             case null, default ->
                     throw new IllegalStateException(
                             "a group has accepted a call without a request");

@@ -8,8 +8,12 @@ import io.lattice.gateway.admission.LiveTenants;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.groups.GroupCalls;
+import io.lattice.proto.inspect.DiagnosticsRequest;
+import io.lattice.proto.inspect.DiagnosticsResponse;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.RecordRequest;
+import io.lattice.proto.inspect.RecordResponse;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
 import io.lattice.proto.peer.GroupsGrpc;
@@ -26,6 +30,7 @@ public final class ViewExchange {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final Source own;
+    private final Records records;
     private final LoadMeter load;
     private final LeaseRenewers renewers;
     private final LiveTenants tenants;
@@ -39,13 +44,23 @@ public final class ViewExchange {
         NodeReport report(Viewer viewer, NodeReportRequest request) throws InterruptedException;
     }
 
+    /// Reads what this node has recorded. The methods run on virtual threads, and may block.
+    public interface Records {
+        RecordResponse read(Viewer viewer, RecordRequest request) throws InterruptedException;
+
+        /// Serves an administrator.
+        DiagnosticsResponse diagnostics(Viewer viewer, DiagnosticsRequest request);
+    }
+
     public ViewExchange(
             Source own,
+            Records records,
             LoadMeter load,
             LeaseRenewers renewers,
             LiveTenants tenants,
             GroupCalls nodes) {
         this.own = own;
+        this.records = records;
         this.load = load;
         this.renewers = renewers;
         this.tenants = tenants;
@@ -57,6 +72,12 @@ public final class ViewExchange {
     /// @param node the node to describe, or null for this one
     ViewReply ask(Viewer viewer, @Nullable String node, ViewRequest.Builder request)
             throws InterruptedException {
+        if (request.hasDiagnostics() && !viewer.isAdministrator()) {
+            throw Status.PERMISSION_DENIED
+                    .withDescription(
+                            "lattice: only an administrator may read a node's configuration, threads, metrics and log. Use an administrator's certificate.")
+                    .asRuntimeException();
+        }
         if (node == null) {
             return describe(viewer, request.build());
         }
@@ -78,7 +99,7 @@ public final class ViewExchange {
         if (reply == null) {
             throw Status.UNAVAILABLE
                     .withDescription(
-                            "lattice: the requested node did not respond on its Raft port. Check with `lattice status` that it is running, and try again.")
+                            "lattice: the requested node did not respond on its Raft port. Check with `lattice status` that it is running and has the same version, and try again.")
                     .asRuntimeException();
         }
         return reply;
@@ -109,6 +130,10 @@ public final class ViewExchange {
                             .build();
             case LOAD -> reply.setLoad(load.read(viewer, request.getLoad())).build();
             case STATUS -> reply.setStatus(own.report(viewer, request.getStatus())).build();
+            case RECORD -> reply.setRecord(records.read(viewer, request.getRecord())).build();
+            case DIAGNOSTICS ->
+                    reply.setDiagnostics(records.diagnostics(viewer, request.getDiagnostics()))
+                            .build();
             case REQUEST_NOT_SET -> throw Status.UNIMPLEMENTED.asRuntimeException();
         };
     }

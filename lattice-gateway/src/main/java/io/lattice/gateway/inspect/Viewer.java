@@ -18,6 +18,17 @@ public record Viewer(Tenant tenant, Administration.Rank rank) {
 
     /// Returns whether the client may see who uses a tenant.
     public boolean seesClientsOf(String name) {
-        return rank == Administration.Rank.LISTED || tenant.name().equals(name);
+        return seesAllClients() || tenant.name().equals(name);
+    }
+
+    /// Returns the same for a tenant that may be an earlier one with the name of the client's own.
+    boolean seesClientsOf(String name, String tenantId) {
+        return seesAllClients()
+                || (tenant.name().equals(name) && tenant.route().tenantId().equals(tenantId));
+    }
+
+    /// Returns whether the client may see who uses any tenant.
+    public boolean seesAllClients() {
+        return rank == Administration.Rank.LISTED;
     }
 }

@@ -2,6 +2,7 @@ package io.lattice.gateway.kv;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Headers;
@@ -9,6 +10,7 @@ import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.LongMessage;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.proto.inspect.StageTime.Stage;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.apply.StateStore;
 import io.lattice.statemachine.apply.StoreUnavailableException;
@@ -79,7 +81,8 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
             ActiveReads reads,
             int recordBytesMax,
             Caller caller,
-            ClientId client) {
+            ClientId client,
+            CallTrace trace) {
         ResponseMemory.Account memory() {
             return reads.memory().of(keyspace, client);
         }
@@ -173,6 +176,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     }
 
     private void submit() {
+        context.trace.enter(Stage.QUEUE);
         try {
             context.lane.execute(this::run);
         } catch (RejectedExecutionException e) {
@@ -185,6 +189,7 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
     private void run() {
         int seen = wakes.get();
         long began = System.nanoTime();
+        context.trace.enter(Stage.EXECUTING, began);
         try {
             step();
         } catch (ReadStoppedException e) {
@@ -193,7 +198,10 @@ abstract class ChunkedRead implements ResponseMemory.Holder {
         } catch (IOException | RuntimeException e) {
             fail(ErrorMapper.status(e));
         } finally {
-            workedNanos += System.nanoTime() - began;
+            long ended = System.nanoTime();
+            workedNanos += ended - began;
+            // Unless the read waits for its client, it waits for memory or for its next turn.
+            context.trace.enter(over || awaitsClient ? Stage.SENDING : Stage.QUEUE, ended);
             if (over && onEnd != null) {
                 onEnd.accept(completed, workedNanos);
                 onEnd = null;

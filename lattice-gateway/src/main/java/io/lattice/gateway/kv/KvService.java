@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.ClientId;
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.gateway.admission.Tenant;
@@ -37,6 +38,7 @@ import io.lattice.proto.etcdserverpb.RangeResponse;
 import io.lattice.proto.etcdserverpb.RangeStreamResponse;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.proto.etcdserverpb.TxnResponse;
+import io.lattice.proto.inspect.StageTime.Stage;
 import io.lattice.raft.GroupHandle;
 import io.lattice.statemachine.mvcc.ReadView;
 import io.lattice.statemachine.txn.Refusal;
@@ -220,7 +222,8 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                 reads,
                 limits.requestBytes(),
                 Credentials.current(),
-                client);
+                client,
+                CallTrace.current());
     }
 
     private static <A extends MessageLite> A whole(
@@ -374,6 +377,7 @@ public final class KvService implements KVGrpc.AsyncService, BindableService {
                         reply,
                         response -> {
                             if (request.getPhysical()) {
+                                reply.trace().enter(Stage.EXECUTING);
                                 CompletableFuture<Void> done =
                                         authorities
                                                 .of(tenant.keyspace())

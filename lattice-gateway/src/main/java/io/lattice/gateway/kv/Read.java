@@ -7,6 +7,7 @@ import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.rpc.Reply;
 import io.lattice.gateway.rpc.ResponseMemory;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.proto.inspect.StageTime.Stage;
 import io.lattice.statemachine.metrics.Timings;
 import io.lattice.statemachine.mvcc.ReadView;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ final class Read<A extends MessageLite> {
         }
         try {
             if (!question.isSingleKey() || !answerFromMemory()) {
+                context.trace().continueIn(Stage.QUEUE);
                 context.lane().execute(this::read);
             }
         } catch (RuntimeException e) {
@@ -93,6 +95,7 @@ final class Read<A extends MessageLite> {
     /// Returns the whole response, or null if it needs a slower way.
     private @Nullable A attempt(boolean fromMemory) {
         long began = System.nanoTime();
+        context.trace().enter(Stage.EXECUTING, began);
         try (ReadView view = context.group().store().view()) {
             return fromMemory
                     ? question.inMemory(context.query(view), context.keyspace())

@@ -113,7 +113,9 @@ final class MethodTable {
                 .row("Leases")
                 .row("Watchers", ON_LEARNER)
                 .row("Load", DIAGNOSIS, ON_LEARNER)
-                .row("Status", NO_TENANT, REPAIRS, DIAGNOSIS, ON_LEARNER);
+                .row("Status", NO_TENANT, REPAIRS, DIAGNOSIS, ON_LEARNER)
+                .row("ReadRecord", NO_TENANT, REPAIRS, DIAGNOSIS, ON_LEARNER)
+                .row("Diagnostics", NO_TENANT, REPAIRS, DIAGNOSIS, ON_LEARNER);
 
         service("lattice.admin.v1.Admin")
                 .row("DescribeHistory", ANY_USER, MAINTAINS, REPAIRS, AUDITED_AS_READ, REPEATABLE);

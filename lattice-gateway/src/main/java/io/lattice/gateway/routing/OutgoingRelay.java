@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.lattice.gateway.admission.Admitted;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.admission.TenantAdmission;
 import io.lattice.gateway.audit.AuditLog;
@@ -21,6 +22,7 @@ import io.lattice.gateway.rpc.StreamHandover;
 import io.lattice.gateway.rpc.TokenWitness;
 import io.lattice.gateway.security.ClientName;
 import io.lattice.proto.etcdserverpb.KVGrpc;
+import io.lattice.proto.inspect.StageTime.Stage;
 import io.lattice.proto.peer.RelayGrpc;
 import io.lattice.proto.peer.RelayRequest;
 import io.lattice.proto.peer.RelayResponse;
@@ -71,7 +73,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
     private final Supplier<MemberChoice.@Nullable Member> target;
     private final Executor loop;
     private final RelayedResponses<A> responses;
-    private final AuditLog.UserNote user = AuditLog.userNote();
+    private final AuditLog.UserNote user = CallTrace.userNote();
     private final boolean singleRequest;
     private @Nullable Q request;
     private @Nullable RelayStream relay;
@@ -119,6 +121,7 @@ final class OutgoingRelay<Q, A> extends ServerCall.Listener<Q> {
             call.close(TenantFence.FENCED, new Metadata());
             return;
         }
+        admitted.trace().enter(Stage.MEMBERS);
         RelayStream opened = new RelayStream(member);
         relay = opened;
         opened.wire.start(opened, new Metadata());

@@ -6,12 +6,14 @@ import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.lock.QueueTicket;
 import io.lattice.gateway.lock.SessionLease;
 import io.lattice.gateway.rpc.CallLoop;
 import io.lattice.gateway.rpc.ErrorMapper;
 import io.lattice.gateway.wire.StreamControl;
+import io.lattice.proto.inspect.StageTime.Stage;
 import io.lattice.raft.RefusalCause;
 import io.lattice.statemachine.txn.Refusal;
 import io.netty.util.concurrent.EventExecutor;
@@ -122,6 +124,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             }
             return;
         }
+        context.run(() -> CallTrace.current().enter(Stage.QUEUE));
         pauseMs =
                 router.follow(tenant, trailers)
                         ? PAUSE_MS_MIN
@@ -134,6 +137,7 @@ final class RoutedCall<Q, A> extends ServerCall.Listener<Q> {
             return;
         }
         try {
+            CallTrace.current().enter(Stage.EXECUTING);
             Tenant tenant = router.readmit(headers);
             tenant.in(context).run(() -> attempt(tenant));
         } catch (RuntimeException e) {

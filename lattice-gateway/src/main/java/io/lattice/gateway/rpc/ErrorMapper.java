@@ -7,6 +7,7 @@ import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.lattice.cp.cache.CacheState;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.raft.write.ProposalFailure;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.query.ReadStoppedException;
@@ -119,8 +120,9 @@ public final class ErrorMapper {
                         "a call failed unexpectedly. The client receives an internal error. Report a bug with this log and the output of `lattice version`.",
                         t);
                 yield Status.INTERNAL.withDescription(
-                        "lattice: internal error: %s. If this was a write, it may have taken effect. Try another node, and report a bug with this node's log."
-                                .formatted(t));
+                        Sentences.withOneInternalError(
+                                "lattice: internal error: %s. If this was a write, it may have taken effect. Try another node, and report a bug with this node's log."
+                                        .formatted(t)));
             }
         };
     }

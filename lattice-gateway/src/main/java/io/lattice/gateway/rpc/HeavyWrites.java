@@ -248,7 +248,9 @@ final class HeavyWrites {
             }
             group.proposer()
                     .propose(
-                            work.command(), reply.writer(Math.max(units, work.fixedUnits())), this);
+                            work.command(),
+                            reply.writer(group, Math.max(units, work.fixedUnits())),
+                            this);
         }
 
         void refuse(Status status) {

@@ -3,6 +3,9 @@ package io.lattice.gateway.rpc;
 import io.grpc.StatusRuntimeException;
 import io.lattice.cp.cache.CacheState;
 import io.lattice.cp.manifest.ManifestSource;
+import io.lattice.gateway.admission.CallTrace;
+import io.lattice.proto.inspect.StageTime.Stage;
+import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.read.ReadIndex;
 import io.lattice.raft.write.ProposalFailure;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class LinearizableGate {
     private final ManifestSource manifests;
     private final ReadIndex readIndex;
+    private final RaftMetrics metrics;
     private final Duration timeout;
     private final ReadOrder order;
 
@@ -34,10 +38,12 @@ public final class LinearizableGate {
     public LinearizableGate(
             ManifestSource manifests,
             ReadIndex readIndex,
+            RaftMetrics metrics,
             Duration timeout,
             IntToLongFunction revisions) {
         this.manifests = manifests;
         this.readIndex = readIndex;
+        this.metrics = metrics;
         this.timeout = timeout;
         this.order = new ReadOrder(readIndex, timeout, revisions);
     }
@@ -71,9 +77,13 @@ public final class LinearizableGate {
             refused.accept(refusal);
             return;
         }
-        long deadline = System.nanoTime() + timeout.toNanos();
+        long now = System.nanoTime();
+        long deadline = now + timeout.toNanos();
+        CallTrace trace = CallTrace.current();
+        trace.awaitConsensus(metrics.work(), now);
         Runnable applied =
                 () -> {
+                    trace.enter(Stage.EXECUTING);
                     StatusRuntimeException late = serializable ? null : linearizable();
                     if (late == null) {
                         ready.run();
@@ -92,9 +102,15 @@ public final class LinearizableGate {
 
     /// Waits like [#await], but ignores the age of the manifest.
     public void awaitApplied(Runnable ready, Consumer<StatusRuntimeException> refused) {
+        long now = System.nanoTime();
+        CallTrace trace = CallTrace.current();
+        trace.awaitConsensus(metrics.work(), now);
         readIndex.await(
-                System.nanoTime() + timeout.toNanos(),
-                ready,
+                now + timeout.toNanos(),
+                () -> {
+                    trace.enter(Stage.EXECUTING);
+                    ready.run();
+                },
                 failure -> refused.accept(ErrorMapper.status(failure).asRuntimeException()));
     }
 

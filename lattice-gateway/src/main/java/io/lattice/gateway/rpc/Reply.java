@@ -4,7 +4,10 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.lattice.gateway.admission.CallTrace;
 import io.lattice.gateway.admission.ClientId;
+import io.lattice.raft.GroupHandle;
+import io.lattice.raft.metrics.GroupWork;
 import io.lattice.raft.write.Writer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +26,7 @@ public final class Reply<T> {
 
     private final StreamObserver<T> observer;
     private final ClientId client = ClientId.current();
+    private final CallTrace trace = CallTrace.current();
 
     public Reply(StreamObserver<T> observer) {
         this(observer, () -> LOG.trace("a client cancelled its call"));
@@ -50,8 +54,15 @@ public final class Reply<T> {
     }
 
     /// Returns for whom a command of this call is proposed.
-    Writer writer(long workUnits) {
-        return new Writer(client.number(), workUnits, this::isWanted);
+    Writer writer(GroupHandle group, long workUnits) {
+        GroupWork work = group.metrics().work();
+        return new Writer(
+                client.number(), workUnits, this::isWanted, now -> trace.awaitConsensus(work, now));
+    }
+
+    /// Returns the trace of the call that was being handled when this reply was created.
+    public CallTrace trace() {
+        return trace;
     }
 
     /// Ends a call that is no longer [wanted][#isWanted]. It counts against the limits until then.

@@ -2,6 +2,7 @@ package io.lattice.gateway.rpc;
 
 import io.lattice.gateway.admission.FairExecutor;
 import io.lattice.proto.command.Command;
+import io.lattice.proto.inspect.StageTime.Stage;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.write.Proposer;
 import java.util.Map;
@@ -46,6 +47,7 @@ public final class WritePacer {
     /// @param onRefusal runs before a refusal is sent
     public void propose(
             Command command, Reply<?> reply, Proposer.Completion completion, Runnable onRefusal) {
+        reply.trace().continueIn(Stage.QUEUE);
         if (!LargeCommands.isLarge(command)) {
             pace(command, reply, completion, onRefusal);
             return;
@@ -72,7 +74,7 @@ public final class WritePacer {
         WriteWork work = WriteWork.of(command, group.auth(keyspace), limits);
         if (work == null || !work.needsEstimate(workLimits)) {
             long units = work == null ? 0 : work.fixedUnits();
-            group.proposer().propose(command, reply.writer(units), completion);
+            group.proposer().propose(command, reply.writer(group, units), completion);
             return;
         }
         lanes.computeIfAbsent(

@@ -42,6 +42,8 @@ class RequiredRoleTest {
                         "lattice.inspect.v1.Inspect/Watchers",
                         "lattice.inspect.v1.Inspect/Load",
                         "lattice.inspect.v1.Inspect/Status",
+                        "lattice.inspect.v1.Inspect/ReadRecord",
+                        "lattice.inspect.v1.Inspect/Diagnostics",
                         "lattice.admin.v1.Admin/BackupStatus",
                         "lattice.admin.v1.Admin/RequestBackup",
                         "lattice.admin.v1.Admin/DescribeImport",

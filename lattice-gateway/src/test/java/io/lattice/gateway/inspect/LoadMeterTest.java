@@ -1,14 +1,19 @@
 package io.lattice.gateway.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import io.lattice.gateway.admission.Administration;
+import io.lattice.gateway.audit.RequestIds;
 import io.lattice.gateway.auth.TestTenants;
 import io.lattice.proto.etcdserverpb.PutRequest;
+import io.lattice.proto.inspect.Interval;
 import io.lattice.proto.inspect.LoadRequest;
 import io.lattice.proto.inspect.LoadResponse;
 import io.lattice.proto.inspect.LoadRow;
+import io.lattice.proto.inspect.TenantLoad;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -20,7 +25,8 @@ final class LoadMeterTest {
     private static final String TENANT = OWNER.tenant().name();
 
     private long nanos;
-    private final LoadMeter meter = new LoadMeter("n1", () -> nanos);
+    private final LoadMeter meter =
+            new LoadMeter("n1", new SlowRequests(Duration.ZERO, new RequestIds()), () -> nanos);
 
     private LoadResponse since(Viewer viewer, LoadResponse before) {
         nanos += 1_000_000_000;
@@ -28,23 +34,68 @@ final class LoadMeterTest {
     }
 
     private void count(String tenant, String address, String prefix) {
+        count(tenant, address, prefix, 10);
+    }
+
+    private void count(String tenant, String address, String prefix, int bytes) {
         meter.table()
                 .row(
                         new LoadTable.Label(
-                                tenant, "", "", address, "Put", ByteString.copyFromUtf8(prefix)))
-                .addRequest(10);
+                                tenant,
+                                "",
+                                "",
+                                "",
+                                address,
+                                "Put",
+                                ByteString.copyFromUtf8(prefix)),
+                        bytes)
+                .addRequest(bytes);
     }
 
     @Test
-    void nothingIsKeptWhileNobodyLooks() {
-        assertThat(meter.table()).isNull();
+    void theRecordGetsEveryCallOnceWhetherOrNotSomebodyLooks() {
+        count(TENANT, "a:1", "/p/");
         LoadResponse first = meter.read(OWNER, LoadRequest.getDefaultInstance());
-        count(TENANT, "a", "/p/");
+        count(TENANT, "a:2", "/p/");
 
-        nanos += 11_000_000_000L;
+        TenantLoad recorded = meter.takeForRecord().heaviest(3_000).getFirst();
+        count(TENANT, "a:2", "/p/");
 
-        assertThat(meter.table()).isNull();
-        assertThat(since(OWNER, first).getNanos()).isZero();
+        assertThat(recorded.getClientsList())
+                .extracting(LoadRow::getAddress, LoadRow::getCalls)
+                .containsExactly(tuple("a", 2L));
+        assertThat(since(OWNER, first).getRows(0).getCalls()).isEqualTo(2);
+        assertThat(meter.takeForRecord().heaviest(3_000).getFirst().getTotal().getCalls())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void amongAThousandTenantsTheRecordKeepsItsSizeItsSumsAndARareLargeClient() {
+        IntStream.range(0, 10_000)
+                .forEach(i -> count("tenant-" + i % 1_000, "host-" + i + ":1", "/" + i + "/"));
+        count("tenant-7", "lister:1", "/large/", 5_000_000);
+
+        List<TenantLoad> recorded = meter.takeForRecord().heaviest(3_000);
+
+        assertThat(Interval.newBuilder().addAllTenants(recorded).build().getSerializedSize())
+                .isBetween(2_000, 3_000);
+        assertThat(recorded.stream().mapToLong(load -> load.getTotal().getCalls()).sum())
+                .isEqualTo(10_001);
+        assertThat(recorded.getFirst().getName()).isEqualTo("tenant-7");
+        assertThat(recorded.getFirst().getClients(0).getAddress()).isEqualTo("lister");
+        assertThat(recorded.getFirst().getPrefixes(0).getPrefix().toStringUtf8())
+                .isEqualTo("/large/");
+    }
+
+    @Test
+    void aTenantDoesNotSeeTheClientsOfAnEarlierOneWithItsName() {
+        LoadResponse first = meter.read(OWNER, LoadRequest.getDefaultInstance());
+
+        meter.table()
+                .row(new LoadTable.Label(TENANT, "erased", "", "", "a:1", "Put", null))
+                .addRequest(1);
+
+        assertThat(since(OWNER, first).getRowsList()).isEmpty();
     }
 
     @Test

@@ -47,7 +47,7 @@ class EveryFileFlippedTest {
     /// The kinds that a member may start with. docs/adr/0041-small-files-have-checksums.md gives the reasons.
     private static final Pattern HARMLESS =
             Pattern.compile(
-                    ".*/(committed|known-index|term-history|in_use.lock|IDENTITY|CATALOG|COMPARED|LIFE|LISTED|MEMBERS|NAMES)");
+                    ".*/(committed|known-index|term-history|in_use.lock|IDENTITY|CATALOG|COMPARED|LIFE|LISTED|MEMBERS|NAMES|record/[^/]*)");
 
     /// A damaged checkpoint is replaced, and no data depends on the other files.
     private static final Pattern HARMLESS_IN_STORE =

@@ -282,7 +282,8 @@ class ConsoleTasksTest {
         open("changes?prefix=/raced/");
         browser.see("deleted 1 key");
         browser.click(".revisions button", "Undo");
-        browser.see("It will restore 1 key");
+        browser.see("It will restore 1 key", "Include leased keys");
+        assertThat(browser.text()).doesNotContain("--include-leased");
         data.put("/raced/key", "theirs");
         browser.run(
                 """
@@ -311,6 +312,36 @@ class ConsoleTasksTest {
         open("leases?from=11");
 
         browser.see("First page", "/paged/lock", "000000000000000a");
+    }
+
+    @Test
+    void aLinkToARevisionKeepsThePrefixAndAFailureSaysWhatHelps() {
+        long revision = data.put("/linked/key", "v");
+        open("keys?root=/linked/&key=/linked/key");
+
+        browser.click("main a", "revision " + revision);
+
+        browser.see("as of revision " + revision);
+        assertThat(browser.run("return location.hash")).asString().contains("root=/linked/");
+
+        browser.run(
+                """
+                const plain = fetch;
+                const errors = { leases: "etcdserver: mvcc: required revision has been compacted", watchers: "run `lattice status`" };
+                window.restore = () => (window.fetch = plain);
+                window.fetch = (url, call) => {
+                  const error = errors[url.split("/").pop()];
+                  return error ? Promise.resolve(new Response(JSON.stringify({ error }) + "\\n")) : plain(url, call);
+                };
+                """);
+        try {
+            open("leases");
+            browser.see("If you chose it, go back to now");
+            open("watchers");
+            browser.see("Run lattice status.");
+        } finally {
+            browser.run("restore()");
+        }
     }
 
     @Test

@@ -152,14 +152,19 @@ class ConsoleTest {
                             .setRangeEnd(bytes("/services0")));
 
             browser.see("Slowest");
-            // The legends show a dash until the charts have their first sample.
-            browser.awaitGone("–");
-            visit("Overview", "g1 leader", "n3", "Latency");
+            visit("Overview", "g1 leader", "n3", "Latency", "Round trip");
+            browser.click(".chart", "");
+            browser.see(
+                    "This is the load from", "Busiest first", "lattice top --by client --at 20");
+            shoot("past");
+            browser.type("[aria-label='At a past time']", "2020-01-01", Keys.ENTER);
+            browser.see("No node has a record of that time");
             visit("Changes", "updated 1 key", "/services/api/instance-00", "Live");
             visit(
                     "Space",
                     "/registry/pods/",
                     "Most changed keys",
+                    "Whole tenant, compressed",
                     "/registry/configmaps/shop/theme-000");
             browser.click(".tile", "/registry/pods/");
             browser.see("kube-system/", "lattice du /registry/pods/");
@@ -171,6 +176,7 @@ class ConsoleTest {
             visit("Leases", "/locks/billing", "holds it", "waits behind 1", "694d9a1f2c7b3e01");
             visit("Watchers", "/services/*", "n3");
             visit("Tenants", "default", "up to revision", "quorum");
+            assertThat(browser.text()).doesNotContain("_catalog");
             open("keys?key=" + SampleData.DEPLOYMENT);
             browser.see(
                     "apps/v1 Deployment",
@@ -364,6 +370,17 @@ class ConsoleTest {
                                 return folder < file;
                                 """))
                 .isEqualTo(true);
+
+        open("changes?prefix=/scripts/%D9%85%D8%AC%D9%84%D8%AF/%D9%85%D9%84%D9%81/");
+
+        browser.see("--prefix '/scripts/\u0645");
+        assertThat(
+                        browser.run(
+                                """
+                                const [folder, file] = [...document.querySelectorAll(".command bdi")].map((part) => part.getBoundingClientRect().left);
+                                return folder < file;
+                                """))
+                .isEqualTo(true);
     }
 
     @Test
@@ -453,6 +470,12 @@ class ConsoleTest {
         browser.see("not included: n1");
         open("");
         browser.see("Node n1 ", "One more failure stops group g1", "Down");
+        assertThat(
+                        browser.run(
+                                "return [...document.querySelectorAll('[aria-label=Nodes] tbody tr')][0].cells[3].textContent"))
+                .as("the lag of a killed node is not the length of the log")
+                .asString()
+                .matches("–|\\d{1,2}");
         shoot("problem");
     }
 

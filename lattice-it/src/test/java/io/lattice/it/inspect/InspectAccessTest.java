@@ -39,6 +39,7 @@ import io.lattice.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.lattice.proto.etcdserverpb.WatchCreateRequest;
 import io.lattice.proto.inspect.BrowseRequest;
 import io.lattice.proto.inspect.ChangesRequest;
+import io.lattice.proto.inspect.DiagnosticsRequest;
 import io.lattice.proto.inspect.HistoryRequest;
 import io.lattice.proto.inspect.HistoryResponse;
 import io.lattice.proto.inspect.InspectGrpc;
@@ -49,6 +50,7 @@ import io.lattice.proto.inspect.LoadResponse;
 import io.lattice.proto.inspect.LoadRow;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.NodeReportRequest;
+import io.lattice.proto.inspect.RecordRequest;
 import io.lattice.proto.inspect.ScanPosition;
 import io.lattice.proto.inspect.SearchRequest;
 import io.lattice.proto.inspect.UsageRequest;
@@ -80,6 +82,9 @@ class InspectAccessTest {
             [tenants.tenant.default]
             identities = ["client"]
             """;
+
+    private static final RecordRequest WHOLE_RECORD =
+            RecordRequest.newBuilder().setEndSecond(Long.MAX_VALUE).setNames(true).build();
 
     private static GrownCluster grown;
     private static Channel acme;
@@ -238,6 +243,7 @@ class InspectAccessTest {
                         "Leases",
                                 () -> allPages(inspect::leases, LeasesRequest.getDefaultInstance()),
                         "Watchers", () -> inspect.watchers(WatchersRequest.getDefaultInstance()),
+                        "ReadRecord", () -> inspect.readRecord(WHOLE_RECORD),
                         "Load", () -> inspect.load(LoadRequest.getDefaultInstance()),
                         "Status",
                                 () ->
@@ -247,6 +253,7 @@ class InspectAccessTest {
                                                         .build()));
         assertThat(InspectGrpc.getServiceDescriptor().getMethods())
                 .map(MethodDescriptor::getBareMethodName)
+                .filteredOn(name -> !name.equals("Diagnostics"))
                 .hasSameElementsAs(calls.keySet());
         return calls;
     }
@@ -315,6 +322,19 @@ class InspectAccessTest {
                     .containsExactlyInAnyOrder(
                             tuple("acme", "root", "Put", "/closed/", 1L, 0L),
                             tuple("acme", "root", "Watch", "/closed/", 0L, 1L));
+            grown.await(
+                    "the calls are recorded",
+                    () ->
+                            InspectGrpc.newBlockingStub(root)
+                                    .readRecord(WHOLE_RECORD)
+                                    .toString()
+                                    .contains("/closed/"));
+            assertThat(
+                            InspectGrpc.newBlockingStub(administrator)
+                                    .readRecord(WHOLE_RECORD)
+                                    .toString())
+                    .contains("acme")
+                    .doesNotContain("closed", "\"root\"");
             for (Channel channel : List.of(rival, connect("rival", 0))) {
                 calls(channel, "")
                         .forEach((name, call) ->
@@ -326,6 +346,20 @@ class InspectAccessTest {
             assertThatThrownBy(calls(TenantChannels.naming(rival, "acme"), "").get("Browse")::get)
                     .hasMessageContaining("may not use");
         }
+    }
+
+    @Test
+    void onlyAnAdministratorGetsDiagnostics() {
+        DiagnosticsRequest request = DiagnosticsRequest.getDefaultInstance();
+
+        assertThatThrownBy(() -> InspectGrpc.newBlockingStub(as("root")).diagnostics(request))
+                .hasMessageContaining("only an administrator");
+        assertThat(
+                        InspectGrpc.newBlockingStub(grown.cluster().client(1).channel())
+                                .diagnostics(request)
+                                .getText())
+                .contains(
+                        "tenants.default_tenant_open = false\n", "limits.txn_ops = 128  # default");
     }
 
     @Test

@@ -193,6 +193,12 @@ class ReassignedCertificateTest {
 
             assertThat(call(console, "browse", "{}").body()).contains("may not use the tenant");
             assertThat(call(console, "session", "{}").body()).contains("before");
+            browser.click("nav a", "Keys");
+            browser.see("may not use the tenant");
+            assertThat(browser.run("return document.querySelector('.brand').innerText"))
+                    .asString()
+                    .contains("before")
+                    .doesNotContain("after");
         }
     }
 }

@@ -54,7 +54,7 @@ public final class FailedHandshakes {
     private static String reason(Throwable cause) {
         // The message of this exception contains all bytes sent, including passwords.
         if (cause instanceof NotSslRecordException) {
-            return "plain text on a port with TLS";
+            return "plain text on a port with TLS: the caller at that address must use https";
         }
         if (cause instanceof CertPathBuilderException) {
             return "the caller's certificate is signed by an unknown authority";

@@ -1,6 +1,8 @@
 package io.lattice.raft.peer;
 
+import com.google.common.base.Throwables;
 import com.google.common.net.HostAndPort;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -10,6 +12,8 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -85,12 +89,16 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
 
     private Optional<String> withTls(PeerTls material) throws IOException {
         String failure;
-        try (Socket socket = connect()) {
+        try (SniffedSocket socket = connect()) {
             try (SSLSocket secured = secure(socket, material)) {
                 secured.startHandshake();
                 return describe(speakerOn(secured));
             } catch (IOException | GeneralSecurityException e) {
                 failure = String.valueOf(e.getMessage());
+                // A probe in plain text would make that member log a misleading rejection.
+                if (socket.hasSpokenTls()) {
+                    return Optional.of(describeRefusal(e));
+                }
             }
         }
         Speaker speaker = plainSpeaker();
@@ -98,9 +106,56 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
             case RAFT_PORT ->
                     Optional.of(
                             "it speaks plain text, but this node dials it with TLS: give it a peer URL with http, or restart it with TLS");
-            case UNKNOWN -> Optional.of("the TLS handshake fails: " + failure);
+            case UNKNOWN ->
+                    Optional.of(
+                            "it accepts connections, but does not respond to a TLS handshake (%s). If the address is a proxy, the member behind it may be down. Otherwise check the peer URL."
+                                    .formatted(failure));
             case ETCD, HTTP -> describe(speaker);
         };
+    }
+
+    /// Describes a failure at a port that speaks TLS.
+    private static String describeRefusal(Exception failure) {
+        List<Throwable> causes = Throwables.getCausalChain(failure);
+        String reason = causes.getLast().getMessage();
+        if (causes.stream().anyMatch(CertificateException.class::isInstance)) {
+            return "this node does not accept its certificate (%s). Check that certificate, and this node's CA file."
+                    .formatted(reason);
+        }
+        return causes.stream().anyMatch(SocketTimeoutException.class::isInstance)
+                ? "it begins a TLS handshake, but is too slow to finish it. Check its load."
+                : "it ends the TLS handshake (%s), as a member does that refuses this node's certificate. Its log gives the reason in a line \"rejected connection\". Run `lattice config check` on this node."
+                        .formatted(reason);
+    }
+
+    /// A socket that notices whether the first byte from the other side begins a TLS record.
+    private static final class SniffedSocket extends Socket {
+        private static final int ALERT = 21;
+        private static final int HANDSHAKE = 22;
+
+        private int firstByte = -1;
+
+        SniffedSocket() {
+            super(Proxy.NO_PROXY);
+        }
+
+        boolean hasSpokenTls() {
+            return firstByte == ALERT || firstByte == HANDSHAKE;
+        }
+
+        @Override
+        public InputStream getInputStream() throws IOException {
+            return new FilterInputStream(super.getInputStream()) {
+                @Override
+                public int read(byte[] bytes, int offset, int length) throws IOException {
+                    int count = super.read(bytes, offset, length);
+                    if (count > 0 && firstByte < 0) {
+                        firstByte = Byte.toUnsignedInt(bytes[offset]);
+                    }
+                    return count;
+                }
+            };
+        }
     }
 
     private static Optional<String> describe(Speaker speaker) {
@@ -157,9 +212,9 @@ record PeerDiagnosis(String address, @Nullable PeerTls tls) {
         return head.indexOf(" 400 ") >= 0 ? Speaker.UNKNOWN : Speaker.HTTP;
     }
 
-    private Socket connect() throws IOException {
+    private SniffedSocket connect() throws IOException {
         HostAndPort place = HostAndPort.fromString(address);
-        Socket socket = new Socket(Proxy.NO_PROXY);
+        SniffedSocket socket = new SniffedSocket();
         // A socket that fails to connect closes itself.
         socket.connect(new InetSocketAddress(place.getHost(), place.getPort()), TIMEOUT_MS);
         socket.setSoTimeout(TIMEOUT_MS);

@@ -71,9 +71,15 @@ public final class PeriodicTask {
     /// @param name the subject of the log message
     public static PeriodicTask logged(
             ScheduledExecutorService scheduler, String name, Duration pause, Poll poll) {
+        return logged(scheduler, name, () -> pause, poll);
+    }
+
+    /// Returns the same for pauses that vary.
+    public static PeriodicTask logged(
+            ScheduledExecutorService scheduler, String name, Supplier<Duration> pause, Poll poll) {
         return new PeriodicTask(
                 scheduler,
-                () -> pause,
+                pause,
                 poll,
                 e ->
                         LOG.error(

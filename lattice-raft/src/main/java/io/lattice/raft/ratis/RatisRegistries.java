@@ -75,11 +75,15 @@ public final class RatisRegistries extends MetricRegistries {
     ///
     /// @param member the member's Raft identity and group, as Ratis' metrics name them
     public static FsyncTimer flushes(String member) {
+        return flushesIfOpen(member).orElseGet(FsyncTimer::new);
+    }
+
+    /// Returns the same as [#flushes], or nothing while the log is not open.
+    public static Optional<FsyncTimer> flushesIfOpen(String member) {
         return own().registries.values().stream()
                 .filter(r -> r.isOf(LOG_WORKER, member))
                 .map(r -> r.flushes)
-                .findFirst()
-                .orElseGet(FsyncTimer::new);
+                .findFirst();
     }
 
     /// Returns the last index that a follower is known to have, according to the leader's appender

@@ -51,7 +51,9 @@ final class PendingProposals {
     PendingProposal take(Clients clients, long bytesMax) {
         Proposal.Builder proposal =
                 Proposal.newBuilder().setOrigin(origin).setSequence(++lastSequence);
-        List<Pending> taken = waiting.takeInto(proposal, clients, bytesMax, System.nanoTime());
+        long now = System.nanoTime();
+        List<Pending> taken = waiting.takeInto(proposal, clients, bytesMax, now);
+        taken.forEach(pending -> pending.writer().proposed().accept(now));
         proposal.setSyncLater(
                 syncLater.getAsBoolean() && taken.stream().noneMatch(PendingProposals::needsSync));
         PendingProposal own = new PendingProposal(proposal.build(), taken, clients);

@@ -112,7 +112,8 @@ final class ConfigAssembler {
                 telemetry,
                 tuning,
                 Contradictions.of(settings),
-                SharedSettings.of(settings, tuning.auth().jwt()));
+                SharedSettings.of(settings, tuning.auth().jwt()),
+                EffectiveSettings.of(settings));
     }
 
     private ControlPlane controlPlane(GrpcListener grpc) {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param contradictions the settings that do not mean what they say, but do not prevent a start
 /// @param sharedSettings the values that must be the same on all nodes, as texts by key
+/// @param settings a line for each key with its value, without any secret
 public record LatticeConfig(
         ControlPlane controlPlane,
         Cluster cluster,
@@ -37,7 +38,8 @@ public record LatticeConfig(
         Telemetry telemetry,
         Tuning tuning,
         List<ConfigException.Problem> contradictions,
-        Map<String, String> sharedSettings) {
+        Map<String, String> sharedSettings,
+        List<String> settings) {
     /// The minimum value of `raft.snapshot_threshold_entries`.
     public static final int SNAPSHOT_ENTRIES_MIN = 100;
 
@@ -50,6 +52,7 @@ public record LatticeConfig(
     public LatticeConfig {
         contradictions = List.copyOf(contradictions);
         sharedSettings = Map.copyOf(sharedSettings);
+        settings = List.copyOf(settings);
         List<ConfigRules.Violation> violations =
                 ConfigRules.check(controlPlane, cluster, grpc, storage, tenants, telemetry, tuning);
         if (!violations.isEmpty()) {
@@ -104,7 +107,8 @@ public record LatticeConfig(
                 telemetry,
                 tuning,
                 contradictions,
-                sharedSettings);
+                sharedSettings,
+                settings);
     }
 
     /// Returns the `durability` section.

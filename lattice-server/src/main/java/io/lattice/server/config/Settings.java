@@ -78,6 +78,11 @@ final class Settings {
         return sources;
     }
 
+    /// Returns the keys that some source sets.
+    List<ConfigKey<?>> givenKeys() {
+        return raw.values().stream().<ConfigKey<?>>map(Raw::key).toList();
+    }
+
     boolean has(ConfigKey<?> key) {
         return raw.containsKey(key.name());
     }

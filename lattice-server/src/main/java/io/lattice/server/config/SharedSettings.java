@@ -96,7 +96,7 @@ final class SharedSettings {
         return "checksum " + Hashing.sha256().hashBytes(content).toString().substring(0, 4);
     }
 
-    private static String text(@Nullable Object value) {
+    static String text(@Nullable Object value) {
         return switch (value) {
             case null -> UNSET;
             case Enum<?> choice -> choice.name().toLowerCase(Locale.ROOT);

@@ -133,7 +133,7 @@ public final class DataFolder {
     }
 
     /// Returns the directory of Lattice's store within the data directory.
-    static Path store(Path folder) {
+    public static Path store(Path folder) {
         return home(folder).resolve(STORE);
     }
 

@@ -87,12 +87,13 @@ final class ClientApi {
                                 admission::isMaintenance,
                                 CallLoop::direct);
         this.limits = new CallLimits(admission, tenants, node.pools(), node.reads().memory());
-        this.load = new LoadMeter(config.cluster().nodeId(), System::nanoTime);
+        this.load = telemetry.load();
         admission.findUsersBy(groups::user);
         admission.countRefusalsBy(load::countRefusal);
         this.exchange =
                 new ViewExchange(
                         telemetry.reports(),
+                        telemetry.records(),
                         load,
                         renewers,
                         tenants,
@@ -109,8 +110,8 @@ final class ClientApi {
     /// Returns the filters of all connections, in calling order.
     List<ServerTransportFilter> filters() {
         return audit == null
-                ? List.of(new ClientName(), admission, telemetry.clientCertificates())
-                : List.of(audit, new ClientName(), admission, telemetry.clientCertificates());
+                ? List.of(new ClientName(), admission, load, telemetry.clientCertificates())
+                : List.of(audit, new ClientName(), admission, load, telemetry.clientCertificates());
     }
 
     private Stream<ServerServiceDefinition> services() {

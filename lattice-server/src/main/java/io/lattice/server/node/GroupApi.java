@@ -98,6 +98,7 @@ final class GroupApi {
                 new LinearizableGate(
                         node.manifests(),
                         raft.readIndex(),
+                        raft.metrics(),
                         limits.timeout(),
                         keyspace -> raft.keyspace(keyspace).revision());
         this.corruptMember = new CorruptMember(raft, headers);

@@ -1,9 +1,11 @@
 package io.lattice.server.node;
 
+import com.google.common.base.Throwables;
 import io.grpc.Metadata;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.cp.manifest.StandaloneManifest;
 import io.lattice.gateway.admission.Tenant;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.gateway.routing.GroupServices;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.GroupMember;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -328,10 +331,16 @@ final class HostedGroups {
                     failure);
         } else {
             LOG.error(
-                    "cannot open group {}. Fix the cause and restart this node, which does not try again until then.",
+                    "cannot open group {}: {}. Fix that and restart this node, which does not try again until then.",
                     name,
+                    Sentences.clause(reasonOf(failure)),
                     failure);
         }
+    }
+
+    private static String reasonOf(Throwable failure) {
+        Throwable cause = Throwables.getRootCause(failure);
+        return Objects.requireNonNullElseGet(cause.getMessage(), cause::toString);
     }
 
     /// Starts the periodic reconciliation of the groups' members with the manifest.

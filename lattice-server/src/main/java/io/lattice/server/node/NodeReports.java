@@ -5,19 +5,14 @@ import io.grpc.Deadline;
 import io.lattice.cp.document.ManifestDocuments;
 import io.lattice.cp.manifest.Manifest;
 import io.lattice.gateway.admission.ClientRestrictions;
-import io.lattice.gateway.admission.Pool;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
 import io.lattice.gateway.inspect.ViewExchange;
 import io.lattice.gateway.inspect.Viewer;
-import io.lattice.proto.admin.AdoptionStatus;
-import io.lattice.proto.admin.TenantBackup;
-import io.lattice.proto.command.PublishMember;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.MemberReport;
 import io.lattice.proto.inspect.NodeReport;
 import io.lattice.proto.inspect.NodeReportRequest;
-import io.lattice.proto.inspect.TenantReport;
 import io.lattice.proto.inspect.UnstartedMember;
 import io.lattice.proto.inspect.WatchersRequest;
 import io.lattice.proto.inspect.WatchersResponse;
@@ -29,13 +24,11 @@ import io.lattice.raft.health.GroupHealth;
 import io.lattice.raft.peer.MemberCondition;
 import io.lattice.server.admin.AdminParts;
 import io.lattice.server.admin.HostedTenant;
-import io.lattice.server.adoption.AdoptionVerdict;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.catalog.OwnManifests;
 import io.lattice.server.config.LatticeConfig;
-import io.lattice.server.observability.BackupState;
 import io.lattice.server.observability.BuildVersion;
-import io.lattice.statemachine.apply.StateStore;
+import io.lattice.server.observability.NodeSnapshot;
 import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.AgreedMembers;
 import io.lattice.statemachine.keyspace.FeatureLevel;
@@ -46,8 +39,7 @@ import io.lattice.statemachine.storage.DamagedFileException;
 import java.io.File;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -61,8 +53,8 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Describes this node for `lattice status`, `lattice top` and the console. It probes the other nodes
-/// when it is asked, so the report is current also without telemetry. The methods block. Thread-safe.
+/// Describes this node for `lattice status`, `lattice top` and the console. To the state from the [NodeMeter], it adds
+/// probes of the other nodes when it is asked, so the report is current also without telemetry. The methods block. Thread-safe.
 final class NodeReports implements ViewExchange.Source {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReports.class);
 
@@ -72,7 +64,6 @@ final class NodeReports implements ViewExchange.Source {
     /// How long a response waits for results that need no other node.
     private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final int TENANTS_MAX = 1_000;
     private static final int MISSING_TENANTS_MAX = 10;
     private static final int TENANT_PROBLEMS_MAX = 100;
 
@@ -83,22 +74,23 @@ final class NodeReports implements ViewExchange.Source {
     private final AdminParts parts;
     private final NodeObserver observer;
     private final VitalsMeter vitals;
-    private final Pool leases;
+    private final NodeMeter meter;
+    private final TenantReports tenants;
 
     NodeReports(
-            LatticeConfig config,
+            NodeContext node,
             HostedGroups groups,
             Manifests manifests,
-            ClusterAccess access,
             NodeObserver observer,
-            VitalsMeter vitals,
-            Pool leases) {
-        this.leases = leases;
+            NodeMeter meter,
+            VitalsMeter vitals) {
+        this.meter = meter;
+        this.tenants = new TenantReports(node, meter);
         this.vitals = vitals;
-        this.config = config;
+        this.config = node.config();
         this.groups = groups;
         this.manifests = manifests;
-        this.access = access;
+        this.access = node.access();
         this.parts = access.adminParts();
         this.observer = observer;
     }
@@ -136,7 +128,7 @@ final class NodeReports implements ViewExchange.Source {
                                         || group.name().equals(viewer.tenant().group()))
                         .map(Probe::start)
                         .toList();
-        addTenants(report, viewer);
+        tenants.addTo(report, viewer);
         report.setVitals(
                 vitals.report(viewer, probes.stream().map(probe -> probe.group().raft()).toList()));
         if (config.admin().allowedLevel() < FeatureLevel.own()) {
@@ -282,8 +274,11 @@ final class NodeReports implements ViewExchange.Source {
         GroupReport.Builder report =
                 GroupReport.newBuilder().setConfirmed(Blocking.await(probe.confirmed(), deadline));
         GroupHandle raft = probe.group().raft();
-        String leader = raft.view().leader();
-        Map<String, PublishMember> published = published(raft);
+        NodeSnapshot.Group state = meter.group(probe.group());
+        Map<String, List<String>> urls = new HashMap<>();
+        state.consensus()
+                .members()
+                .forEach(member -> urls.put(member.nodeId(), member.clientUrls()));
         for (GroupHandle.Member member : probe.members()) {
             MemberCondition condition =
                     conditions.getOrDefault(member.raftId(), MemberCondition.SILENT);
@@ -291,12 +286,7 @@ final class NodeReports implements ViewExchange.Source {
             MemberReport.Builder listed =
                     report.addMembersBuilder()
                             .setNode(member.nodeId())
-                            .addAllClientUrls(
-                                    published
-                                            .getOrDefault(
-                                                    member.nodeId(),
-                                                    PublishMember.getDefaultInstance())
-                                            .getClientUrlsList())
+                            .addAllClientUrls(urls.getOrDefault(member.nodeId(), List.of()))
                             .setListener(member.listener())
                             .setResponds(responds)
                             .setWithheld(responds && !condition.votes())
@@ -323,18 +313,18 @@ final class NodeReports implements ViewExchange.Source {
                 listed.setLagEntries(lag);
             }
         }
-        raft.lastRepair()
-                .ifPresent(at ->
-                        report.setRepairedSeconds(
-                                Math.max(0, Duration.between(at, Instant.now()).toSeconds())));
-        return report.setName(probe.group().name())
+        if (state.repaired() != null) {
+            report.setRepairedSeconds(
+                    Math.max(0, Duration.between(state.repaired(), Instant.now()).toSeconds()));
+        }
+        return report.setName(state.name())
                 .addAllUnstartedMembers(unstartedMembers(raft.agreedMembers(), probe.members()))
-                .setLeader(leader == null ? "" : GroupHandle.Member.nodeOf(leader))
+                .setLeader(Objects.requireNonNullElse(state.consensus().leader(), ""))
                 .setVoters(raft.voterCount())
-                .setTerm(raft.view().term())
-                .setFeatureLevel(raft.featureLevel())
-                .setAppliedIndex(raft.view().appliedIndex())
-                .setDurability(probe.group().member().durability().name().toLowerCase(Locale.ROOT))
+                .setTerm(state.consensus().term())
+                .setFeatureLevel(state.featureLevel())
+                .setAppliedIndex(state.consensus().log().applied())
+                .setDurability(state.durability())
                 .build();
     }
 
@@ -348,116 +338,5 @@ final class NodeReports implements ViewExchange.Source {
                                 .addAllPeerUrls(added.getPeerUrlsList())
                                 .build())
                 .toList();
-    }
-
-    private static Map<String, PublishMember> published(GroupHandle raft) {
-        try (ReadView view = raft.store().view()) {
-            return view.members();
-        } catch (StoreUnavailableException e) {
-            LOG.debug("a snapshot is being installed", e);
-            return Map.of();
-        }
-    }
-
-    private void addTenants(NodeReport.Builder report, Viewer viewer) {
-        String own = viewer.tenant().name();
-        List<TenantReport> tenants = new ArrayList<>();
-        for (HostedTenant hosted : parts.directory().hosted()) {
-            try {
-                if (viewer.isAdministrator() || hosted.tenant().name().equals(own)) {
-                    tenants.add(tenant(hosted));
-                }
-            } catch (StoreUnavailableException e) {
-                LOG.debug("a snapshot is being installed", e);
-            }
-        }
-        tenants.sort(
-                Comparator.comparing((TenantReport tenant) -> !tenant.getName().equals(own))
-                        .thenComparing(tenant -> !needsWatching(tenant)));
-        int listed = Math.min(tenants.size(), TENANTS_MAX);
-        report.addAllTenants(tenants.subList(0, listed)).setMoreTenants(tenants.size() - listed);
-    }
-
-    /// Returns whether a tenant must be among the listed ones, so that the verdict can consider it.
-    private static boolean needsWatching(TenantReport tenant) {
-        TenantBackup.State backup = tenant.getBackup().getState();
-        return tenant.getAlarmsCount() > 0
-                || tenant.hasGapSeconds()
-                || tenant.getFollowing()
-                || tenant.getCancelled()
-                || (tenant.getQuotaBytes() > 0
-                        && 2 * tenant.getStoredBytes() > tenant.getQuotaBytes())
-                || tenant.getBackup().getLagSeconds() > tenant.getBackup().getIntervalSeconds()
-                || backup == TenantBackup.State.NO_BASE
-                || backup == TenantBackup.State.FAILING
-                || backup == TenantBackup.State.ARRIVING;
-    }
-
-    /// A new group takes a moment to raise its feature level, and has nothing to back up meanwhile.
-    private static TenantBackup.State shownState(TenantBackup.State state, HostedTenant hosted) {
-        return state == TenantBackup.State.WAITING_FOR_UPGRADE && hosted.state().isUnused()
-                ? TenantBackup.State.EMPTY
-                : state;
-    }
-
-    private TenantReport tenant(HostedTenant hosted) {
-        Tenant tenant = hosted.tenant();
-        int keyspace = tenant.keyspace();
-        StateStore store = hosted.group().store();
-        TenantReport.Builder report =
-                TenantReport.newBuilder()
-                        .setName(tenant.name())
-                        .setGroup(tenant.group())
-                        .setSuspended(!tenant.service().active())
-                        .setStoredBytes(store.keyspaceBytes(keyspace, true))
-                        .setQuotaBytes(tenant.quota().storedBytes())
-                        .setLeases(store.leaseCount(keyspace))
-                        .setLeasesMax(leases.of(keyspace).max());
-        try (ReadView view = store.view()) {
-            report.setRevision(view.revision(keyspace))
-                    .setCompactRevision(Math.max(0, view.compactRevision(keyspace)))
-                    .addAllAlarms(
-                            view.alarms(keyspace).stream()
-                                    .map(alarm -> alarm.getAlarm().name())
-                                    .distinct()
-                                    .toList());
-            if (view.knowsCounts()) {
-                report.setKeys(
-                        view.keyspace(keyspace)
-                                .count(KeyRange.all(keyspace), report.getRevision()));
-            }
-        } catch (DamagedFileException e) {
-            LOG.debug("the keys of a damaged store are not counted", e);
-        }
-        AdoptionStatus adoption = AdoptionVerdict.of(tenant.name(), hosted.state());
-        report.setFollowing(adoption.hasAdoption())
-                .setCancelled(adoption.getClosed())
-                .setFollowingFails(!adoption.getProblem().isEmpty());
-        long gapSecond = hosted.state().backup().getGapSecond();
-        if (gapSecond > 0) {
-            report.setGapSeconds(Instant.now().getEpochSecond() - gapSecond);
-        }
-        switch (BackupStates.of(hosted, config.backup(), parts.backups().imports())) {
-            case BackupState.On on ->
-                    report.getBackupBuilder()
-                            .setState(shownState(on.backup().getState(), hosted))
-                            .setSavedRevision(
-                                    on.backup().getRestorable()
-                                            ? on.backup().getMark().getRevision()
-                                            : 0)
-                            .setDecision(
-                                    on.backup().getMark().getUnrelated()
-                                            ? on.backup().getMark().getSegmentFailure()
-                                            : on.backup().getMark().getConflict())
-                            .setLagSeconds(on.lagSeconds())
-                            .setIntervalSeconds(on.interval().toSeconds());
-            case BackupState.Arriving arriving ->
-                    report.getBackupBuilder()
-                            .setState(TenantBackup.State.ARRIVING)
-                            .setStalledSeconds(
-                                    Instant.now().getEpochSecond() - arriving.progressSecond());
-            case BackupState.Off _, BackupState.Leftover _ -> report.clearBackup();
-        }
-        return report.build();
     }
 }

@@ -1,12 +1,12 @@
 package io.lattice.server.node;
 
 import io.grpc.ServerTransportFilter;
-import io.lattice.gateway.admission.Limit;
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.audit.RequestIds;
 import io.lattice.gateway.http.EtcdServices;
 import io.lattice.gateway.http.HealthEndpoints;
-import io.lattice.gateway.maintenance.MaintenanceService;
+import io.lattice.gateway.inspect.LoadMeter;
+import io.lattice.gateway.inspect.SlowRequests;
 import io.lattice.gateway.routing.RoutingCounts;
 import io.lattice.gateway.security.PortTls;
 import io.lattice.gateway.security.TlsReloader;
@@ -14,11 +14,11 @@ import io.lattice.raft.RaftMetrics;
 import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.catalog.Manifests;
 import io.lattice.server.config.LatticeConfig;
-import io.lattice.server.observability.BuildVersion;
 import io.lattice.server.observability.CallMetrics;
 import io.lattice.server.observability.Instruments;
-import io.lattice.server.observability.SlowRequests;
 import io.lattice.server.observability.Telemetry;
+import io.lattice.server.record.RecordService;
+import io.lattice.server.record.Recorder;
 import io.lattice.server.vitals.CertificateDates;
 import io.lattice.server.vitals.Disks;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What a node reports about itself: its health, its metrics and its status page. Thread-safe. An
+/// What a node reports about itself: its health, its metrics, its status page and its record. Thread-safe. An
 /// instance is started and closed once.
 final class NodeTelemetry implements AutoCloseable {
     private final RequestIds requestIds = new RequestIds();
@@ -36,6 +36,11 @@ final class NodeTelemetry implements AutoCloseable {
     private final HostedGroups groups;
     private final CallMetrics calls;
     private final NodeObserver observer;
+    private final NodeMeter meter;
+    private final LoadMeter load;
+    private final Recorder recorder;
+    private final RecordService records;
+    private final Runnable startPolls;
     private final NodeReports reports;
     private final PendingJoins joins;
     private final NodeStatus status;
@@ -47,19 +52,14 @@ final class NodeTelemetry implements AutoCloseable {
             NodeContext node, Manifests manifests, HostedGroups groups, TlsReloader certificates) {
         this.config = node.config();
         this.groups = groups;
-        this.calls =
-                new CallMetrics(
-                        EtcdServices.DESCRIPTORS,
-                        new SlowRequests(config.telemetry().slowRequest(), requestIds));
-        this.observer =
-                new NodeObserver(
-                        config,
-                        groups,
-                        node.tenants(),
-                        manifests,
-                        node.access().adminParts().backups().imports(),
-                        BuildVersion.lattice(),
-                        MaintenanceService.ETCD_VERSION);
+        this.calls = new CallMetrics(EtcdServices.DESCRIPTORS);
+        this.load =
+                new LoadMeter(
+                        config.cluster().nodeId(),
+                        new SlowRequests(config.telemetry().slowRequest(), requestIds),
+                        System::nanoTime);
+        this.observer = new NodeObserver(config, groups);
+        this.meter = new NodeMeter(node, groups, manifests, observer);
         this.joins = new PendingJoins(groups, node.access());
         this.status = new NodeStatus(groups, node.tenants(), node.manifests(), joins);
         this.endpoints = new HealthEndpoints(status);
@@ -73,32 +73,42 @@ final class NodeTelemetry implements AutoCloseable {
                         endpoints.checks(),
                         new Disks(config.paths().dataDir(), config.paths().walDir()),
                         new CertificateDates(certificates::materials));
-        VitalsMeter vitals = new VitalsMeter(node, groups, instruments, certificates);
-        this.reports =
-                new NodeReports(
-                        config,
-                        groups,
-                        manifests,
-                        node.access(),
-                        observer,
-                        vitals,
-                        node.pools().of(Limit.LEASES));
-        node.threads()
-                .repeat("the poll of the node's vitals", VitalsMeter.POLL_PAUSE, vitals::poll);
+        this.recorder =
+                new Recorder(
+                        config.paths().dataDir(),
+                        node.tenants(),
+                        load,
+                        () ->
+                                groups.all().stream()
+                                        .map(group -> group.raft().metrics().work())
+                                        .toList());
+        this.records = new RecordService(config, recorder, node.tenants(), this::metrics);
+        VitalsMeter vitals =
+                new VitalsMeter(node, groups, instruments, certificates, meter, recorder);
+        this.reports = new NodeReports(node, groups, manifests, observer, meter, vitals);
+        this.startPolls =
+                () ->
+                        node.threads()
+                                .repeat(
+                                        "the poll of the node's vitals",
+                                        () -> Recorder.untilPoll(VitalsMeter.POLL_PAUSE),
+                                        vitals::poll);
     }
 
-    /// Starts observing the node and opens the telemetry ports, unless telemetry is disabled.
+    /// Starts the record. Unless telemetry is disabled, it also starts observing the node, and opens the telemetry ports.
     ///
     /// @throws IOException if an address cannot be bound
     void start(@Nullable PortTls clientTls) throws IOException {
+        recorder.start(RecordService.describe(config));
+        startPolls.run();
         if (!config.telemetry().enabled()) {
             return;
         }
-        observer.start();
+        observer.start(meter::countKeys);
         ports =
                 Telemetry.serve(
                         TelemetryMapping.ports(config.telemetry(), clientTls),
-                        observer::poll,
+                        meter::snapshot,
                         instruments,
                         RaftMetrics::ratis,
                         endpoints);
@@ -111,6 +121,7 @@ final class NodeTelemetry implements AutoCloseable {
     /// Lets the node report itself ready, once it has joined the groups of these tenants.
     void beginServing(List<Tenant> tenants) {
         joins.start(tenants);
+        recorder.beginServing();
         status.serving(true);
     }
 
@@ -143,6 +154,23 @@ final class NodeTelemetry implements AutoCloseable {
         return reports;
     }
 
+    Recorder recorder() {
+        return recorder;
+    }
+
+    LoadMeter load() {
+        return load;
+    }
+
+    RecordService records() {
+        return records;
+    }
+
+    private String metrics() {
+        Telemetry open = ports;
+        return open == null ? "" : open.exposition();
+    }
+
     HealthEndpoints endpoints() {
         return endpoints;
     }
@@ -156,6 +184,7 @@ final class NodeTelemetry implements AutoCloseable {
     @Override
     public void close() {
         observer.close();
+        recorder.close();
         Telemetry open = ports;
         if (open != null) {
             open.close();

@@ -15,6 +15,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// The thread pools that all groups of a node share, and the polls that last as long as the node.
 /// Thread-safe.
@@ -111,6 +112,11 @@ final class NodeThreads implements AutoCloseable {
 
     /// Runs a poll until the threads are closed. A poll that fails is logged and runs again.
     void repeat(String name, Duration pause, Runnable poll) {
+        repeat(name, () -> pause, poll);
+    }
+
+    /// Does the same with pauses that vary.
+    void repeat(String name, Supplier<Duration> pause, Runnable poll) {
         PeriodicTask task = PeriodicTask.logged(scheduler, name, pause, poll::run);
         polls.add(task);
         task.start();

@@ -1,6 +1,7 @@
 package io.lattice.server.node;
 
 import com.google.common.base.Throwables;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.server.backup.objects.FileFailures;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.OutputQueue;
@@ -79,7 +80,9 @@ public final class ProcessHalt {
     private static String explain(String what, Throwable cause, LatticeConfig.Paths paths) {
         String reason = Throwables.getRootCause(cause).getMessage();
         String text =
-                reason == null || what.contains(reason) ? what : String.join(": ", what, reason);
+                reason == null || what.contains(reason)
+                        ? what
+                        : Sentences.withOneInternalError(what + ": " + reason);
         return "%s%s. Start the node again, after fixing any cause outside Lattice that is named here. If none is named, report a bug with this log."
                 .formatted(text, FileFailures.advice(text, paths.dataDir(), paths.walDir()));
     }

@@ -74,32 +74,37 @@ final class StartSteps {
         // Opening the groups may take long, and liveness probes need a response in the meantime.
         NodeTelemetry telemetry =
                 rollback.add(new NodeTelemetry(node, manifests, groups, certificates));
-        telemetry.start(clientTls);
-        openGroups(node, groups);
-        followManifests(node, manifests, groups);
-        Rejoining.finishLater(node, raft, groups);
+        try {
+            telemetry.start(clientTls);
+            openGroups(node, groups);
+            followManifests(node, manifests, groups);
+            Rejoining.finishLater(node, raft, groups);
+            RelayService relay = serveRelay(node, raft, groups);
 
-        RelayService relay = serveRelay(node, raft, groups);
-        sockets.bind(config.grpc());
-        ClientApi clients = new ClientApi(node, groups, telemetry, clientTls);
-        ClientPort clientPort = clients.serve(sockets.bound(), files);
-        relay.countRequestsIn(clientPort.requestMemory());
-        rollback.undoBy(clientPort::close);
+            sockets.bind(config.grpc());
+            ClientApi clients = new ClientApi(node, groups, telemetry, clientTls);
+            ClientPort clientPort = clients.serve(sockets.bound(), files);
+            relay.countRequestsIn(clientPort.requestMemory());
+            rollback.undoBy(clientPort::close);
 
-        NodeParts parts =
-                new NodeParts(
-                        certificates,
-                        manifests,
-                        backup,
-                        node,
-                        raft,
-                        groups,
-                        telemetry,
-                        relay,
-                        clients,
-                        clientPort);
-        startBackgroundWork(parts);
-        return parts;
+            NodeParts parts =
+                    new NodeParts(
+                            certificates,
+                            manifests,
+                            backup,
+                            node,
+                            raft,
+                            groups,
+                            telemetry,
+                            relay,
+                            clients,
+                            clientPort);
+            startBackgroundWork(parts);
+            return parts;
+        } catch (IOException | RuntimeException e) {
+            telemetry.recorder().noteFailedStart(e);
+            throw e;
+        }
     }
 
     private @Nullable NodeTls loadPeerTls(TlsReloader certificates) throws IOException {

@@ -2,10 +2,13 @@ package io.lattice.server.node;
 
 import io.lattice.gateway.admission.Tenant;
 import io.lattice.gateway.groups.Blocking;
+import io.lattice.gateway.inspect.LoadRows;
 import io.lattice.gateway.inspect.Viewer;
 import io.lattice.gateway.security.TlsReloader;
 import io.lattice.proto.inspect.Excess;
+import io.lattice.proto.inspect.Interval;
 import io.lattice.proto.inspect.LinkReport;
+import io.lattice.proto.inspect.LoadRow;
 import io.lattice.proto.inspect.NodeVitals;
 import io.lattice.raft.GroupHandle;
 import io.lattice.raft.connections.OpenFiles;
@@ -13,33 +16,39 @@ import io.lattice.raft.metrics.DurationHistogram;
 import io.lattice.server.config.LatticeConfig;
 import io.lattice.server.observability.CallMetrics;
 import io.lattice.server.observability.Instruments;
+import io.lattice.server.observability.NodeSnapshot;
+import io.lattice.server.observability.PolledState;
+import io.lattice.server.record.Recorder;
 import io.lattice.server.vitals.Trends;
-import io.lattice.statemachine.apply.StoreUnavailableException;
 import io.lattice.statemachine.keyspace.FeatureLevel;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Polls a node's counters, disks and quotas, and reports its vitals. It also runs without
+/// Polls a node's state and counters for its trends and its record, and reports its vitals. It also runs without
 /// telemetry. One thread at a time polls, and any thread may ask for a report.
 final class VitalsMeter {
     static final Duration POLL_PAUSE = Duration.ofSeconds(5);
 
-    private static final Logger LOG = LoggerFactory.getLogger(VitalsMeter.class);
     private static final double SLOW_FSYNC_SECONDS = 0.5;
+
+    /// Fewer slow requests in an interval are no evidence, and neither is less than one in a hundred.
+    private static final int SLOW_CALLS_MIN = 3;
 
     private final NodeContext node;
     private final HostedGroups groups;
     private final Instruments instruments;
     private final TlsReloader certificates;
+    private final NodeMeter meter;
+    private final Recorder recorder;
     private final Trends trends = new Trends();
     private final long startNanos = System.nanoTime();
 
@@ -50,7 +59,11 @@ final class VitalsMeter {
             NodeContext node,
             HostedGroups groups,
             Instruments instruments,
-            TlsReloader certificates) {
+            TlsReloader certificates,
+            NodeMeter meter,
+            Recorder recorder) {
+        this.meter = meter;
+        this.recorder = recorder;
         this.certificates = certificates;
         this.node = node;
         this.groups = groups;
@@ -59,17 +72,22 @@ final class VitalsMeter {
 
     void poll() {
         long second = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-        if (groups.all().stream()
-                .map(HostedGroup::raft)
-                .anyMatch(raft -> raft.health().sickness(raft.view().raftId()).isPresent())) {
+        PolledState state = meter.poll();
+        if (recorder.observe(state)) {
+            Set<String> asked = new HashSet<>();
+            groups.all()
+                    .forEach(group ->
+                            group.raft().peers().measureRoundTrips(asked, recorder::noteRoundTrip));
+        }
+        if (state.groups().stream().anyMatch(group -> group.sickness() != null)) {
             sickSeconds += POLL_PAUSE.toSeconds();
         }
-        trends.observe(second, counters(), quotas());
+        trends.observe(second, counters(state), quotas(state));
         instruments.disks().observe(second);
         instruments.certificates().poll();
     }
 
-    private List<Trends.Counter> counters() {
+    private List<Trends.Counter> counters(PolledState state) {
         CallMetrics.Totals calls = instruments.calls().totals();
         CallMetrics.Totals puts = instruments.calls().puts();
         DurationHistogram.Reading syncs =
@@ -98,12 +116,12 @@ final class VitalsMeter {
                         Math.round(1_000 * syncs.sumSeconds()),
                         syncs.count()));
         counters.add(new Trends.Counter(Excess.Kind.SICKNESS, "", sickSeconds, 0));
-        for (HostedGroup group : groups.all()) {
+        for (NodeSnapshot.Group group : state.groups()) {
             counters.add(
                     new Trends.Counter(
                             Excess.Kind.LEADER_CHANGES,
                             group.name(),
-                            group.raft().metrics().leaderChanges(),
+                            group.consensus().leaderChanges(),
                             0));
         }
         for (Tenant tenant : node.tenants().get().all()) {
@@ -119,26 +137,28 @@ final class VitalsMeter {
         return counters;
     }
 
-    private Map<String, Trends.Usage> quotas() {
+    private static Map<String, Trends.Usage> quotas(PolledState state) {
         Map<String, Trends.Usage> quotas = new HashMap<>();
-        for (HostedGroup group : groups.all()) {
-            try {
-                for (Tenant tenant : node.tenants().get().of(group.name())) {
-                    long quota = tenant.quota().storedBytes();
-                    long stored =
-                            quota == 0
-                                    ? 0
-                                    : group.raft().store().keyspaceBytes(tenant.keyspace(), true);
-                    // Thousands of nearly empty tenants need no history.
-                    if (100 * stored > quota) {
-                        quotas.put(tenant.name(), new Trends.Usage(stored, quota));
-                    }
-                }
-            } catch (StoreUnavailableException e) {
-                LOG.debug("a snapshot is being installed", e);
+        for (PolledState.Space space : state.spaces()) {
+            long quota = space.tenant().quota().storedBytes();
+            // Thousands of nearly empty tenants need no history.
+            if (100 * space.storedBytes() > quota) {
+                quotas.put(space.tenant().name(), new Trends.Usage(space.storedBytes(), quota));
             }
         }
         return quotas;
+    }
+
+    private static void addSlowCalls(NodeVitals.Builder vitals, Interval latest) {
+        LoadRow requests = LoadRows.total(LoadRows.ordinary(latest.getTenantsList()));
+        if (requests.getSlowCalls() >= SLOW_CALLS_MIN
+                && 100 * requests.getSlowCalls() >= requests.getTimedCalls()) {
+            vitals.addExcessesBuilder()
+                    .setKind(Excess.Kind.SLOW_CALLS)
+                    .setCount(requests.getSlowCalls())
+                    .setTotal(requests.getTimedCalls())
+                    .setSeconds(latest.getEndSecond() - latest.getFirstSecond());
+        }
     }
 
     /// Returns the vitals that a viewer may see. It blocks for up to two seconds.
@@ -168,6 +188,7 @@ final class VitalsMeter {
                                         .max()
                                         .orElse(0));
         trends.addTo(vitals, viewer);
+        addSlowCalls(vitals, recorder.latest(viewer));
         if (viewer.isAdministrator()) {
             vitals.addAllDisks(instruments.disks().reports())
                     .putAllSharedSettings(config.sharedSettings())

@@ -48,25 +48,11 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     private final LongAdder receivedBytes = new LongAdder();
     private final LongAdder sentBytes = new LongAdder();
     private final ClientVersions versions = new ClientVersions();
-    private final CallListener listener;
-
-    /// A callback for every completed gRPC call. It runs on the event loops and must not block.
-    public interface CallListener {
-        /// Handles a completed call.
-        ///
-        /// @param method the full method name, such as `etcdserverpb.KV/Put`
-        /// @param headers the request headers
-        /// @param nanos the duration of the call
-        /// @param waits whether the client decides how long the call lasts, as with a watch or a
-        ///     lock
-        void ended(String method, Metadata headers, Status.Code code, long nanos, boolean waits);
-    }
 
     /// Creates the counters for the methods of the given services.
     ///
     /// @param services the services whose methods are counted separately
-    public CallMetrics(Collection<ServiceDescriptor> services, CallListener listener) {
-        this.listener = listener;
+    public CallMetrics(Collection<ServiceDescriptor> services) {
         for (ServiceDescriptor service : services) {
             for (MethodDescriptor<?, ?> method : service.getMethods()) {
                 methods.put(
@@ -85,7 +71,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         Method method = methods.getOrDefault(fullMethodName, unknown);
         method.started.increment();
         versions.count(headers, method.grpcType.equals("unary"));
-        return new CallTracer(fullMethodName, method, headers);
+        return new CallTracer(method, headers);
     }
 
     /// The counters of one gRPC method.
@@ -143,14 +129,12 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
     /// Records the messages, bytes and outcome of one call. Runs on the call's event loop.
     private final class CallTracer extends ServerStreamTracer {
-        private final String fullName;
         private final Method method;
         private final Metadata headers;
         private final long beganNanos = System.nanoTime();
         private Attributes connection = Attributes.EMPTY;
 
-        CallTracer(String fullName, Method method, Metadata headers) {
-            this.fullName = fullName;
+        CallTracer(Method method, Metadata headers) {
             this.method = method;
             this.headers = headers;
         }
@@ -192,7 +176,6 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
                 method.durations.record(nanos);
                 method.timings.of(code == Status.Code.OK).record(nanos);
             }
-            listener.ended(fullName, headers, code, nanos, method.waits);
         }
     }
 

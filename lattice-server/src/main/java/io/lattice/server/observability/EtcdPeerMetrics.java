@@ -95,7 +95,7 @@ final class EtcdPeerMetrics {
                 families.labelled(
                         "etcd_network_peer_round_trip_time_seconds",
                         Collector.Type.HISTOGRAM,
-                        "Round-trip time to another node, measured every 10 s.",
+                        "Round-trip time to another node, measured at least every 10 s.",
                         "To");
         for (Peer peer : peers) {
             PeerLink link = peer.link();

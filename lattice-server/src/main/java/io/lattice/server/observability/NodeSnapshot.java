@@ -8,6 +8,7 @@ import io.lattice.proto.peer.Sickness;
 import io.lattice.statemachine.keyspace.Operations;
 import io.lattice.statemachine.storage.QuotaSize;
 import io.lattice.statemachine.watch.WatchCensus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,7 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a node at one instant, as shown by the metrics and the status page. It is unrelated
+/// The state of a node at one instant, as shown by the metrics and the status page. `lattice status` gets its groups
+/// and tenants too. It is unrelated
 /// to Raft snapshots.
 ///
 /// @param groups the Raft groups on this node, sorted by name
@@ -47,12 +49,15 @@ public record NodeSnapshot(
     /// @param sickness null if this node's member is healthy
     /// @param damagedNodes the nodes whose stores of this group are known to be damaged, and what
     ///     each does about that
+    /// @param repaired when this node last repaired its store of the group; null if it never has
     public record Group(
             String name,
             Consensus consensus,
             String durability,
             @Nullable Sickness sickness,
-            Map<String, Sickness.Repair> damagedNodes) {}
+            Map<String, Sickness.Repair> damagedNodes,
+            int featureLevel,
+            @Nullable Instant repaired) {}
 
     /// Returns the Raft state of the only group, or an aggregate of several groups. The aggregate
     /// has a leader only if every group has one, and is a listener (non-voting replica) only if the
@@ -204,12 +209,14 @@ public record NodeSnapshot(
     /// @param quotaBytes the storage quota; 0 if there is none
     /// @param calls the number of calls since startup
     /// @param throttled those of them that the rate quota has refused
-    public record TenantUsage(long storedBytes, long quotaBytes, long calls, long throttled) {}
+    public record TenantUsage(
+            long storedBytes, long quotaBytes, long calls, long throttled, long leases) {}
 
     /// The state of one tenant and its keyspace (its own set of keys and revisions).
     ///
     /// @param compactionFloor the compact revision; 0 before the first compaction
     /// @param keys the number of keys at the last count
+    /// @param keysAreCurrent whether that count is exact and up to date
     /// @param authRevision the revision of its users and roles
     /// @param changedSecond when it was last written to, in seconds since 1970, or 0
     public record Tenant(
@@ -217,6 +224,7 @@ public record NodeSnapshot(
             long revision,
             long compactionFloor,
             long keys,
+            boolean keysAreCurrent,
             TenantUsage usage,
             long changedSecond,
             long authRevision,

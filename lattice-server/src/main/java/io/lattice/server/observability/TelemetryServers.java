@@ -35,7 +35,7 @@ public final class TelemetryServers implements AutoCloseable {
     /// @throws IOException if an address cannot be bound
     public static TelemetryServers ofHealth(TelemetryPorts ports, HealthEndpoints health)
             throws IOException {
-        CallMetrics calls = new CallMetrics(List.of(), (_, _, _, _, _) -> {});
+        CallMetrics calls = new CallMetrics(List.of());
         return new TelemetryServers(ports, Map.of(), calls, health, null);
     }
 

@@ -58,8 +58,9 @@ final class ExcessWindow {
             case SICKNESS -> new Rule(5, 1, seen -> seen.getCount() >= 60);
             case LEADER_CHANGES -> new Rule(15, 0, seen -> seen.getCount() > 3);
             case THROTTLED_CALLS -> new Rule(5, 15, seen -> seen.getCount() > 0);
-            case UNRECOGNIZED ->
-                    throw new IllegalArgumentException("internal error: an unknown kind of excess");
+            case SLOW_CALLS, UNRECOGNIZED ->
+                    throw new IllegalArgumentException(
+                            "internal error: no alert rule is known for " + kind);
         };
     }
 

@@ -72,7 +72,8 @@ public final class Trends {
                     case THROTTLED_CALLS -> viewer.sees(excess.getSubject());
                     case LEADER_CHANGES -> viewer.tenant().group().equals(excess.getSubject());
                     case SLOW_FSYNCS, FSYNC_TIME, SICKNESS -> true;
-                    case FAILED_CALLS, FAILED_PUTS, STALE_ROUTING, UNRECOGNIZED -> false;
+                    case FAILED_CALLS, FAILED_PUTS, STALE_ROUTING, SLOW_CALLS, UNRECOGNIZED ->
+                            false;
                 };
     }
 }

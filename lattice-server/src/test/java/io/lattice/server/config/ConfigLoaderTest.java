@@ -505,7 +505,8 @@ class ConfigLoaderTest extends ConfigFixture {
                                 valid.telemetry(),
                                 valid.tuning(),
                                 List.of(),
-                                Map.of()))
+                                Map.of(),
+                                List.of()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("durability.quorum_size: invalid value 7:");
     }

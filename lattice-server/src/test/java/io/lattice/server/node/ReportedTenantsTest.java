@@ -19,7 +19,8 @@ class ReportedTenantsTest {
                 1,
                 0,
                 0,
-                new NodeSnapshot.TenantUsage(0, 0, 0, 0),
+                true,
+                new NodeSnapshot.TenantUsage(0, 0, 0, 0, 0),
                 changedSecond,
                 1,
                 Collections.nCopies(

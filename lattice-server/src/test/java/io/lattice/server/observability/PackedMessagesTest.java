@@ -60,9 +60,7 @@ class PackedMessagesTest {
 
     @TempDir Path directory;
 
-    private final CallMetrics metrics =
-            new CallMetrics(
-                    EtcdServices.DESCRIPTORS, (method, headers, code, nanos, streaming) -> {});
+    private final CallMetrics metrics = new CallMetrics(EtcdServices.DESCRIPTORS);
 
     /// Sends the given packs to whoever watches, if the call takes packs.
     private static ServerServiceDefinition sending(List<List<WatchResponse>> packs) {

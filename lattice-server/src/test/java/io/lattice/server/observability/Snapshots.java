@@ -78,7 +78,9 @@ final class Snapshots {
                                                         "n2", "h2:2380", List.of(), true, 7L))),
                                 "sync",
                                 null,
-                                Map.of())),
+                                Map.of(),
+                                10,
+                                null)),
                 new NodeSnapshot.ControlPlane(CacheState.STALE, 12.5, 9, "sha256:00", true),
                 new NodeSnapshot.Storage(
                         2048, 1024, new QuotaSize(2048, 1024), 0, new Operations(5, 3, 1)),
@@ -88,7 +90,8 @@ final class Snapshots {
                                 42,
                                 40,
                                 5,
-                                new NodeSnapshot.TenantUsage(2048, 4096, 8, 1),
+                                true,
+                                new NodeSnapshot.TenantUsage(2048, 4096, 8, 1, 6),
                                 0,
                                 3,
                                 List.of(

@@ -37,12 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TelemetryPortTest {
-    private final List<String> ended = new ArrayList<>();
-    private final CallMetrics calls =
-            new CallMetrics(
-                    EtcdServices.DESCRIPTORS,
-                    (method, headers, code, nanos, waits) ->
-                            ended.add(method + " " + code + (waits ? " waits" : "")));
+    private final CallMetrics calls = new CallMetrics(EtcdServices.DESCRIPTORS);
     private final DurationHistogram syncs = DurationHistogram.ofDisk();
     private final MetricRegistry ratis = new MetricRegistry();
     private final HttpClient http = HttpClient.newHttpClient();
@@ -115,7 +110,6 @@ class TelemetryPortTest {
                 .doesNotContain("made.Up")
                 .doesNotContain("request_duration_seconds_count{operation=\"watch\"");
         assertThat(calls.totals().errors()).isEqualTo(1);
-        assertThat(ended).contains("etcdserverpb.KV/Put OK", "made.Up/Name UNIMPLEMENTED");
     }
 
     @ParameterizedTest
@@ -261,10 +255,8 @@ class TelemetryPortTest {
                         "grpc.health.v1.Health/Watch",
                         "etcdserverpb.Watch/Watch")) {
             call(waiting, Status.OK);
-            assertThat(ended).last().asString().isEqualTo(waiting + " OK waits");
         }
         call("v3lockpb.Lock/Unlock", Status.OK);
-        assertThat(ended).last().asString().isEqualTo("v3lockpb.Lock/Unlock OK");
 
         assertThat(get("/metrics").body())
                 .contains("request_duration_seconds_count{operation=\"unlock\"} 1")

@@ -59,6 +59,12 @@ public final class HeldDirectory implements AutoCloseable {
         }
     }
 
+    /// Returns whether [#beforeWrite] would let a write pass, for a writer that must not end the process.
+    public static boolean isInPlace(Path path) {
+        return HELD.stream()
+                .noneMatch(held -> path.startsWith(held.directory) && held.isExchanged());
+    }
+
     /// Ends the process if this directory has been exchanged.
     ///
     /// @throws UncheckedIOException if the process goes on nevertheless

@@ -43,8 +43,6 @@ import picocli.CommandLine.Parameters;
 final class HistoryCommand extends InspectCommand {
     private static final int LIMIT_MAX = 10_000;
 
-    private final Map<String, String> environment;
-
     @Parameters(paramLabel = "KEY", arity = "0..1", description = "The key, or the prefix.")
     private @Nullable String key;
 
@@ -103,7 +101,6 @@ final class HistoryCommand extends InspectCommand {
 
     HistoryCommand(Map<String, String> environment) {
         super(environment);
-        this.environment = environment;
     }
 
     @Override
@@ -175,7 +172,7 @@ final class HistoryCommand extends InspectCommand {
             throw misused("--at and --revision cannot be used together");
         }
         try {
-            return Moments.parse(time, ZonedDateTime.now(LocalZone.of(environment)));
+            return Moments.parse(time, ZonedDateTime.now(LocalZone.of(environment())));
         } catch (IllegalArgumentException e) {
             ParameterException misuse = misused("--at: " + e.getMessage());
             misuse.initCause(e);

@@ -3,6 +3,10 @@ package io.lattice.cli.inspect.commands;
 import com.google.protobuf.ByteString;
 import io.lattice.cli.client.ClusterAddress;
 import io.lattice.cli.terminal.ClusterCommand;
+import io.lattice.server.time.Durations;
+import io.lattice.server.time.LocalZone;
+import io.lattice.server.time.Moments;
+import java.time.ZonedDateTime;
 import java.util.HexFormat;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +14,8 @@ import picocli.CommandLine.Option;
 
 /// A command that calls the `Inspect` service for one tenant.
 abstract class InspectCommand extends ClusterCommand {
+    private final Map<String, String> environment;
+
     @Option(
             names = "--tenant",
             paramLabel = "NAME",
@@ -18,6 +24,7 @@ abstract class InspectCommand extends ClusterCommand {
 
     InspectCommand(Map<String, String> environment) {
         super(environment);
+        this.environment = environment;
     }
 
     final ClusterAddress address() {
@@ -42,5 +49,23 @@ abstract class InspectCommand extends ClusterCommand {
                             .formatted(text));
         }
         return hex ? ByteString.fromHex(text) : ByteString.copyFromUtf8(text);
+    }
+
+    /// Returns the second that an option names.
+    final long second(String option, String text) {
+        try {
+            return Moments.parse(text, ZonedDateTime.now(LocalZone.of(environment)));
+        } catch (IllegalArgumentException e) {
+            throw misused(option + ": " + e.getMessage());
+        }
+    }
+
+    /// Returns the second that an option names as a time, or as a duration before now.
+    final long secondSince(String option, String text) {
+        return second(option, Durations.parse(text) == null ? text : text + " ago");
+    }
+
+    final Map<String, String> environment() {
+        return environment;
     }
 }

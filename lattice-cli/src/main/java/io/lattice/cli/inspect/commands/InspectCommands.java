@@ -14,6 +14,7 @@ public final class InspectCommands {
                 Subcommand.of(new StatusCommand(environment)),
                 Subcommand.of(new DuCommand(environment)),
                 Subcommand.of(new TopCommand(environment)),
-                Subcommand.of(new HistoryCommand(environment)));
+                Subcommand.of(new HistoryCommand(environment)),
+                Subcommand.of(new SupportBundleCommand(environment)));
     }
 }

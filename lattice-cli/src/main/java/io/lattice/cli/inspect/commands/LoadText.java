@@ -6,9 +6,11 @@ import io.lattice.cli.terminal.TextWidth;
 import io.lattice.gateway.audit.VisibleText;
 import io.lattice.proto.console.LoadRate;
 import io.lattice.proto.console.LoadView;
+import io.lattice.server.time.Durations;
+import io.lattice.server.time.Moments;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /// Lays out the load for a terminal.
 final class LoadText {
@@ -18,19 +20,27 @@ final class LoadText {
     static List<String> lines(LoadView view, LoadDimension by, int rows, int columns) {
         LoadRate total = view.getTotal();
         List<String> lines = new ArrayList<>();
+        if (view.getFirstSecond() != 0) {
+            lines.add(
+                    "From %s, for %s:"
+                            .formatted(
+                                    Moments.format(view.getFirstSecond()),
+                                    Durations.format(
+                                            Duration.ofSeconds(Math.round(view.getSeconds())))));
+        }
         lines.add(
                 "%s calls/s, %s errors/s and %s events/s on %s"
                         .formatted(
-                                rate(total.getCallsPerSecond()),
-                                rate(total.getErrorsPerSecond()),
-                                rate(total.getEventsPerSecond()),
+                                Table.rate(total.getCallsPerSecond()),
+                                Table.rate(total.getErrorsPerSecond()),
+                                Table.rate(total.getEventsPerSecond()),
                                 view.getNodesCount() == 0
                                         ? "no node"
                                         : String.join(", ", view.getNodesList())));
         if (total.getRefusedPerSecond() > 0) {
             lines.add(
                     "A rate quota, a limit or a block refuses %s calls/s."
-                            .formatted(rate(total.getRefusedPerSecond())));
+                            .formatted(Table.rate(total.getRefusedPerSecond())));
         }
         view.getMissingList().forEach(missing -> lines.add("Not included: " + missing));
         lines.replaceAll(line -> TextWidth.shortened(VisibleText.line(line), columns));
@@ -50,20 +60,16 @@ final class LoadText {
         for (LoadRate row : view.getRowsList().stream().limit(rows).toList()) {
             table.add(
                     row.getName(),
-                    rate(row.getCallsPerSecond()),
-                    rate(row.getWritesPerSecond()),
+                    Table.rate(row.getCallsPerSecond()),
+                    Table.rate(row.getWritesPerSecond()),
                     Table.bytes(Math.round(row.getReceivedBytesPerSecond())),
                     Table.bytes(Math.round(row.getSentBytesPerSecond())),
-                    rate(row.getEventsPerSecond()),
-                    rate(row.getErrorsPerSecond()),
-                    rate(row.getMeanMillis()),
-                    rate(row.getSlowestMillis()));
+                    Table.rate(row.getEventsPerSecond()),
+                    Table.rate(row.getErrorsPerSecond()),
+                    Table.rate(row.getMeanMillis()),
+                    Table.rate(row.getSlowestMillis()));
         }
         lines.addAll(table.lines(columns));
         return lines;
-    }
-
-    private static String rate(double value) {
-        return String.format(Locale.ROOT, value == 0 || value >= 10 ? "%,.0f" : "%.1f", value);
     }
 }

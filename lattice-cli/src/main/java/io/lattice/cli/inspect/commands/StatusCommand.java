@@ -1,20 +1,28 @@
 package io.lattice.cli.inspect.commands;
 
 import io.lattice.cli.inspect.ClusterSurvey;
+import io.lattice.cli.inspect.NodeCalls;
 import io.lattice.cli.inspect.Nodes;
+import io.lattice.cli.past.PastSurvey;
+import io.lattice.cli.past.PastText;
+import io.lattice.cli.past.Records;
 import io.lattice.cli.terminal.Table;
 import io.lattice.proto.console.ClusterView;
 import io.lattice.proto.console.Finding;
 import io.lattice.proto.console.NodeView;
+import io.lattice.proto.console.PastView;
 import io.lattice.proto.inspect.GroupReport;
 import io.lattice.proto.inspect.TenantReport;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Option;
 
 /// Implements `lattice status`.
 @Command(
@@ -22,15 +30,30 @@ import picocli.CommandLine.ExitCode;
         sortOptions = false,
         description = {
             "Say whether the cluster is healthy and what to do, and list its nodes, groups and tenants.",
-            "It also works while the cluster has no leader."
+            "It also works while the cluster has no leader. With --since or --at, it describes the last three days instead."
         },
         footer = {
             "",
-            "Exit status: 0 healthy or only warnings, 1 a problem or no response, 2 wrong usage."
+            "Exit status: 0 healthy or only warnings, 1 a problem or no response, 2 wrong usage.",
+            "With --since or --at, it is 0 whatever the record shows, and 1 if there is none."
         })
 final class StatusCommand extends InspectCommand {
     private static final int TENANTS_LISTED_MAX = 10;
     private static final int FINDINGS_LISTED_MAX = 10;
+
+    @Option(
+            names = "--since",
+            paramLabel = "TIME",
+            description =
+                    "List the periods in which requests were slow or failed, and what was unusual in each. TIME is a duration such as 24h, or a time.")
+    private @Nullable String since;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "Show the requests and the nodes at a past time, such as 03:10 or \"2027-01-09 03:10:20\".")
+    private @Nullable String at;
 
     StatusCommand(Map<String, String> environment) {
         super(environment);
@@ -38,12 +61,41 @@ final class StatusCommand extends InspectCommand {
 
     @Override
     protected int run() throws IOException {
+        if (since != null && at != null) {
+            throw misused("--since and --at cannot be used together");
+        }
+        if (since != null) {
+            return showPast(secondSince("--since", since));
+        }
+        if (at != null) {
+            return showPast(second("--at", at));
+        }
         ClusterView view;
         try (Nodes nodes = Nodes.ofAnyCluster(address())) {
             view = ClusterSurvey.of(nodes);
         }
         print(view, out -> print(view, out));
         return hasProblem(view) ? ExitCode.SOFTWARE : ExitCode.OK;
+    }
+
+    private int showPast(long second) throws IOException {
+        PastView view;
+        try (Nodes nodes = new Nodes(address())) {
+            Records records = Records.of(new NodeCalls(nodes));
+            view =
+                    at != null
+                            ? PastSurvey.at(records, second)
+                            : PastSurvey.between(records, second, Instant.now().getEpochSecond());
+        }
+        if (view.getEndSecond() == 0) {
+            throw new IOException(PastText.NO_RECORD);
+        }
+        print(
+                view,
+                out ->
+                        (at != null ? PastText.ofMoment(view) : PastText.ofPeriods(view))
+                                .forEach(out::println));
+        return ExitCode.OK;
     }
 
     private static boolean hasProblem(ClusterView view) {

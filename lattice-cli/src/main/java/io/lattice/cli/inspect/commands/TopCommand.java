@@ -4,9 +4,13 @@ import io.lattice.cli.client.EtcdClient;
 import io.lattice.cli.inspect.LoadDimension;
 import io.lattice.cli.inspect.LoadRates;
 import io.lattice.cli.inspect.LoadSampler;
+import io.lattice.cli.inspect.NodeCalls;
 import io.lattice.cli.inspect.Nodes;
+import io.lattice.cli.past.PastLoad;
+import io.lattice.cli.past.Records;
 import io.lattice.cli.terminal.Confirmation;
 import io.lattice.proto.console.LoadView;
+import io.lattice.server.record.RecordFolder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +28,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Show which clients put load on the cluster, across all its nodes.",
-            "In a terminal, the table is updated every second. Otherwise, or with --seconds or --json, the command measures once and exits."
+            "In a terminal, the table is updated every second. Otherwise, or with --seconds or --json, the command measures once and exits. With --at, it shows the heaviest clients of a past time."
         })
 final class TopCommand extends InspectCommand {
     private static final int SECONDS_DEFAULT = 3;
@@ -46,8 +50,18 @@ final class TopCommand extends InspectCommand {
     @Option(
             names = "--seconds",
             paramLabel = "N",
-            description = "Measure once, for this many seconds (default: " + SECONDS_DEFAULT + ").")
+            description =
+                    "Measure once, for this many seconds (default: "
+                            + SECONDS_DEFAULT
+                            + ", or 10 with --at).")
     private @Nullable Integer seconds;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "Show the load from a time in the last three days, such as 03:10 or \"2027-01-09 03:10:20\".")
+    private @Nullable String at;
 
     @Option(
             names = "--limit",
@@ -64,8 +78,11 @@ final class TopCommand extends InspectCommand {
     @Override
     protected int run() throws IOException, InterruptedException {
         int measured = Objects.requireNonNullElse(seconds, SECONDS_DEFAULT);
-        requireWithin("--seconds", measured, 1, SECONDS_MAX);
         requireWithin("--limit", limit, 1, ROWS_MAX);
+        if (at != null) {
+            return showPast(second("--at", at));
+        }
+        requireWithin("--seconds", measured, 1, SECONDS_MAX);
         try (EtcdClient cluster = new EtcdClient(address())) {
             cluster.requireOneCluster();
         }
@@ -79,13 +96,26 @@ final class TopCommand extends InspectCommand {
             if (seconds == null && !printsJson() && Confirmation.isAtTerminal()) {
                 TopScreen.show(sampler, by);
             } else {
-                LoadView view = measure(sampler, Duration.ofSeconds(measured));
-                print(
-                        view,
-                        out -> LoadText.lines(view, by, limit, columns()).forEach(out::println));
+                show(measure(sampler, Duration.ofSeconds(measured)));
             }
         }
         return ExitCode.OK;
+    }
+
+    private int showPast(long second) throws IOException {
+        int length = Objects.requireNonNullElse(seconds, RecordFolder.INTERVAL_SECONDS);
+        requireWithin("--seconds", length, 1, Duration.ofDays(3).toSeconds());
+        if (by == LoadDimension.CONNECTION) {
+            throw misused(PastLoad.NO_CONNECTIONS);
+        }
+        try (Nodes nodes = new Nodes(address())) {
+            show(PastLoad.of(Records.of(new NodeCalls(nodes)), second, length, by));
+        }
+        return ExitCode.OK;
+    }
+
+    private void show(LoadView view) {
+        print(view, out -> LoadText.lines(view, by, limit, columns()).forEach(out::println));
     }
 
     private LoadView measure(LoadSampler sampler, Duration time)

@@ -51,6 +51,9 @@ export function moment(second) {
   return date.toDateString() === new Date().toDateString() ? time : `${date.toLocaleDateString("sv")} ${time}`;
 }
 
+/** Returns the name of the browser's time zone. */
+export const zone = () => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** Prints the URL parameters of useMoment. */
 export const revisionAt = (at, time) => `revision ${at}${/^\d{1,11}$/.test(time) ? ` (${moment(time)})` : ""}`;
 

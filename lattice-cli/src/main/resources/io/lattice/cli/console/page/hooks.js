@@ -1,5 +1,6 @@
 import { call } from "/api.js";
 import { toText } from "/bytes.js";
+import { zone } from "/format.js";
 import { useEffect, useState } from "/preact.js";
 
 /**
@@ -68,8 +69,7 @@ export function useMoment(change) {
   const travel = (text) => {
     setAsked(location.hash);
     action.run(async () => {
-      const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-      const found = text ? await call("moment", { text: toText(text), zone }) : {};
+      const found = text ? await call("moment", { text: toText(text), zone: zone() }) : {};
       change({ at: found.revision, time: found.second });
     });
   };

@@ -1,9 +1,10 @@
 import { call } from "/api.js";
-import { duration, number, rate, size } from "/format.js";
+import { argument, toText } from "/bytes.js";
+import { duration, moment, number, rate, size, zone } from "/format.js";
 import { useLoad } from "/hooks.js";
 import { average } from "/pages/rates.js";
-import { Bar, Card, Choice, Figures, Page, Table } from "/parts/frame.js";
-import { Empty, Loaded, Loading, Missing } from "/parts/states.js";
+import { Bar, Card, Choice, Figures, Filter, Page, Table } from "/parts/frame.js";
+import { Empty, Loaded, Loading, Missing, Notice } from "/parts/states.js";
 import { go, link } from "/route.js";
 import { html } from "/preact.js";
 
@@ -15,6 +16,7 @@ const PERIODS = [
   ["", "Last minute"],
   [String(KEPT_SECONDS), "Last 5 minutes"],
 ];
+const PAST_PERIODS = [10, 60, 600, 3600];
 const MEASURES = [
   { title: "Calls/s", field: "calls_per_second", print: rate },
   { title: "Writes/s", field: "writes_per_second", print: rate },
@@ -62,28 +64,47 @@ function Rates({ view, title, params }) {
     <//>`;
 }
 
-export function Load({ params }) {
-  const title = DIMENSIONS.find((name) => name.toLowerCase() === params.by) ?? DIMENSIONS[0];
-  const by = title.toLowerCase();
+function Present({ by, title, params }) {
   const result = useLoad((signal, previous) => poll(by, signal, previous), [by], 2000);
-  const tools = html`
-    <nav class="choices" aria-label="Group by">
-      ${DIMENSIONS.map((name) => html`<a href=${link("load", { ...params, by: name.toLowerCase() })} aria-current=${name === title ? "true" : null}>${name}</a>`)}
-    </nav>
-    <${Choice} label="Period" options=${PERIODS} value=${params.seconds} onApply=${(seconds) => go("load", { ...params, seconds })} />`;
   const content = ({ at, missing, samples }) => {
     const chosen = within(samples, number(params.seconds) || 60, at);
     return html`
       <${Missing} nodes=${missing} />
       ${chosen.length > 0 ? html`<${Rates} view=${average(chosen)} title=${title} params=${params} />` : html`<${Loading}>Measuring…<//>`}`;
   };
+  return html`<${Loaded} result=${result}>${content}<//>`;
+}
+
+function Past({ by, seconds, title, params }) {
+  const query = { by, seconds, at: toText(params.at), zone: zone() };
+  const result = useLoad((signal) => call("load", query, { signal }), [query]);
+  const since = result.data ? `This is the load from ${moment(result.data.first_second)}, by the nodes' records.` : "";
   return html`
-    <${Page}
-      title="Load"
-      about="Which clients call the cluster. Nodes measure this only while this page or lattice top is open."
-      tools=${tools}
-      command="lattice top --by ${by}"
-    >
-      <${Loaded} result=${result}>${content}<//>
+    <${Notice} tone="accent">${since} <a href=${link("load", { by: params.by })}>Back to now</a><//>
+    <${Loaded} result=${result}>
+      ${(view) => html`<${Missing} nodes=${view.missing} /><${Rates} view=${{ rows: [], ...view }} title=${title} params=${params} />`}
+    <//>`;
+}
+
+export function Load({ params }) {
+  const title = DIMENSIONS.find((name) => name.toLowerCase() === params.by) ?? DIMENSIONS[0];
+  const by = title.toLowerCase();
+  const seconds = Math.round(number(params.seconds)) || PAST_PERIODS[0];
+  const lengths = [...new Set([...PAST_PERIODS, seconds])].map((length) => [String(length), `For ${duration(length)}`]);
+  const tools = html`
+    <nav class="choices" aria-label="Group by">
+      ${DIMENSIONS.map((name) => html`<a href=${link("load", { ...params, by: name.toLowerCase() })} aria-current=${name === title ? "true" : null}>${name}</a>`)}
+    </nav>
+    <${Filter} label="At a past time" value=${params.at} onApply=${(at) => go("load", { by: params.by, sort: params.sort, at })} />
+    <${Choice}
+      label="Period"
+      options=${params.at ? lengths : PERIODS}
+      value=${params.at ? String(seconds) : params.seconds}
+      onApply=${(chosen) => go("load", { ...params, seconds: chosen })}
+    />`;
+  const past = params.at ? ` --at ${argument(params.at)} --seconds ${seconds}` : "";
+  return html`
+    <${Page} title="Load" about="Which clients call the cluster, now or in the last three days." tools=${tools} command="lattice top --by ${by}${past}">
+      <${params.at ? Past : Present} by=${by} seconds=${seconds} title=${title} params=${params} />
     <//>`;
 }

@@ -1,37 +1,10 @@
-import { call } from "/api.js";
 import { count, duration, limit, size } from "/format.js";
-import { useLoad } from "/hooks.js";
-import { Chart } from "/parts/chart.js";
-import { Card, Figures, Page, Table } from "/parts/frame.js";
+import { Charts, RANGES } from "/pages/charts.js";
+import { Card, Choice, Figures, Page, Table } from "/parts/frame.js";
 import { Icon } from "/parts/icon.js";
 import { Loaded, marked } from "/parts/states.js";
+import { go } from "/route.js";
 import { html } from "/preact.js";
-
-const KEPT_SECONDS = 300;
-const GAP_SECONDS = 5;
-const CALLS = [
-  { field: "calls_per_second", label: "All", tone: "accent" },
-  { field: "writes_per_second", label: "Writes", tone: "good" },
-  { field: "errors_per_second", label: "Errors", tone: "bad" },
-];
-const LATENCY = [
-  { field: "mean_millis", label: "Mean", tone: "accent" },
-  { field: "slowest_millis", label: "Slowest", tone: "warn" },
-];
-
-/** Kept outside the page, so that the charts go on after a visit to another one. */
-let samples = [];
-
-async function sample(signal) {
-  const view = await call("load", { by: "tenant" }, { signal });
-  const second = Date.now() / 1000;
-  if (view.seconds) {
-    const gap = samples.length > 0 && second - samples.at(-1).second > GAP_SECONDS;
-    const kept = samples.filter((old) => old.second > second - KEPT_SECONDS);
-    samples = [...kept, ...(gap ? [{ second: second - 1, gap }] : []), { ...view.total, second }];
-  }
-  return samples;
-}
 
 function Verdict({ view }) {
   const findings = view.findings ?? [];
@@ -83,32 +56,20 @@ function figures(tenant) {
   ];
 }
 
-function Charts({ theme }) {
-  return html`
-    <${Loaded} result=${useLoad(sample, [], 1000)}>
-      ${(data) => html`
-        <div class="pair">
-          <${Card} title="Calls" aside="per second">
-            <${Chart} label="Calls per second" lines=${CALLS} samples=${data} theme=${theme} />
-          <//>
-          <${Card} title="Latency" aside="milliseconds">
-            <${Chart} label="Latency in milliseconds" lines=${LATENCY} samples=${data} theme=${theme} />
-          <//>
-        </div>`}
-    <//>`;
-}
-
-export function Overview({ status, theme }) {
+export function Overview({ params, status, theme }) {
+  const range = RANGES.find(({ name }) => name === params.since) ?? RANGES[0];
+  const options = RANGES.map(({ name, title }) => [name, title]);
+  const tools = html`<${Choice} label="Period" options=${options} value=${range.name} onApply=${(since) => go("", { since })} />`;
   const content = (view) => {
     const own = view.tenants?.find(({ name }) => name === view.tenant);
     return html`
       <${Verdict} view=${view} />
       ${own && html`<${Figures} items=${figures(own)} />`}
-      <${Charts} theme=${theme} />
+      <${Charts} range=${range} theme=${theme} />
       ${view.nodes && html`<${Card} title="Nodes"><${Table} label="Nodes" columns=${NODES} rows=${view.nodes} /><//>`}`;
   };
   return html`
-    <${Page} title="Overview" about="How the cluster is doing. The charts begin when you open this page." command="lattice status">
+    <${Page} title="Overview" about="How the cluster is doing. Click a chart to see the clients of that time." tools=${tools} command="lattice status${params.since ? ` --since ${range.name}` : ""}">
       <${Loaded} result=${status}>${content}<//>
     <//>`;
 }

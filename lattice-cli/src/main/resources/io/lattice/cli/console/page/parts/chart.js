@@ -38,7 +38,7 @@ function options(host, width, lines) {
       y: { range: (_, _min, max) => [0, Math.max(1, max * 1.15)] },
     },
     axes: [
-      { ...axis, size: 28, space: 90, grid: { show: false }, values: (_, ticks) => ticks.map(moment) },
+      { ...axis, size: 28, space: 120, grid: { show: false }, values: (_, ticks) => ticks.map(moment) },
       { ...axis, size: 52, values: (_, ticks) => ticks.map(count) },
     ],
     series: [
@@ -53,8 +53,11 @@ function options(host, width, lines) {
   };
 }
 
-/** Draws fields of samples over their `second`. A line has a `field`, a `label` and a `tone`. */
-export function Chart({ label, lines, samples, theme }) {
+/**
+ * Draws fields of samples over their `second`. A line has a `field`, a `label` and a `tone`. A click passes the second of the
+ * nearest sample to `onChoose`.
+ */
+export function Chart({ label, lines, samples, theme, onChoose }) {
   const host = useRef();
   const plot = useRef();
   const width = useWidth(host);
@@ -66,12 +69,16 @@ export function Chart({ label, lines, samples, theme }) {
     const values = lines.map(({ field }) => samples.map((sample) => (sample.gap ? null : (sample[field] ?? 0))));
     plot.current?.setData([samples.map(({ second }) => second), ...values]);
   });
+  const choose = (event) => {
+    const { over } = plot.current;
+    onChoose(samples[plot.current.posToIdx(event.clientX - over.getBoundingClientRect().left)].second);
+  };
   return html`
-    <div class="chart" ref=${host} role="img" aria-label=${label} />
+    <div class="chart" ref=${host} role="img" aria-label=${label} onClick=${choose} />
     <ul class="legend">
       ${lines.map(
         (line) => html`
-          <li><span class="swatch ${line.tone}" />${line.label} <b>${samples.length ? rate(samples.at(-1)[line.field]) : "–"}</b></li>`,
+          <li><span class="swatch ${line.tone}" />${line.label} <b>${rate(samples.at(-1)[line.field])}</b></li>`,
       )}
     </ul>`;
 }
