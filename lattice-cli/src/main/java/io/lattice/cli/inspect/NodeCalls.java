@@ -1,6 +1,7 @@
 package io.lattice.cli.inspect;
 
 import io.lattice.cli.client.EtcdException;
+import io.lattice.gateway.audit.Sentences;
 import io.lattice.proto.inspect.InspectGrpc;
 import io.lattice.proto.inspect.NodeReport;
 import java.io.IOException;
@@ -32,7 +33,13 @@ public final class NodeCalls {
         }
         this.missing = nodes.missing(answers, routes.keySet());
         if (routes.isEmpty()) {
-            throw new IOException("no endpoint responds: " + String.join("; ", missing));
+            String silence = "no endpoint responds: " + String.join("; ", missing);
+            throw new IOException(
+                    nodes.logsInWithPassword()
+                            ? Sentences.join(
+                                    silence,
+                                    "A login with a password needs a majority of the nodes, but a client certificate does not.")
+                            : silence);
         }
     }
 

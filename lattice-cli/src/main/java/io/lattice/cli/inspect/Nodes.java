@@ -229,6 +229,10 @@ public final class Nodes implements AutoCloseable {
                 .toList();
     }
 
+    boolean logsInWithPassword() {
+        return address.login() instanceof ClusterAddress.Login.Password;
+    }
+
     /// An older node ignores the name of the node behind it, and describes itself.
     private static boolean isUsable(Answer<NodeReport> answer) {
         String behind = answer.route().behind();

@@ -112,7 +112,7 @@ record TenantFindings(ClusterViewOrBuilder view, FindingList findings) {
 
     private static String history(TenantReport tenant) {
         return tenant.hasHistoryPercent()
-                ? " %d %% of its data is history, which a compaction frees."
+                ? " Before compression, %d %% of its data is history, which a compaction removes."
                         .formatted(tenant.getHistoryPercent())
                 : " How much of its data is history is not measured yet.";
     }

@@ -1,5 +1,6 @@
 package io.lattice.cli.past;
 
+import com.google.common.collect.Iterables;
 import io.lattice.cli.inspect.LoadDimension;
 import io.lattice.cli.inspect.LoadRates;
 import io.lattice.cli.inspect.LoadSampler;
@@ -77,10 +78,26 @@ public final class PastLoad {
 
     private static List<LoadRow> withRest(TenantLoad load, List<LoadRow> listed) {
         List<LoadRow> rows = new ArrayList<>(listed);
-        LoadRow rest = LoadRows.rest(load.getTotal(), listed);
+        // The unlisted calls keep their methods, so that writes count as such. An administrator may
+        // see methods without a total.
+        if (LoadRows.total(load.getMethodsList()).getCalls() == load.getTotal().getCalls()) {
+            for (LoadRow method : Iterables.filter(load.getMethodsList(), LoadRows::isWrite)) {
+                addRest(
+                        rows,
+                        method,
+                        listed.stream()
+                                .filter(row -> row.getMethod().equals(method.getMethod()))
+                                .toList());
+            }
+        }
+        addRest(rows, load.getTotal(), List.copyOf(rows));
+        return rows;
+    }
+
+    private static void addRest(List<LoadRow> rows, LoadRow total, List<LoadRow> parts) {
+        LoadRow rest = LoadRows.rest(total, parts);
         if (rest.getCalls() > 0 || rest.getSentBytes() > 0) {
             rows.add(rest);
         }
-        return rows;
     }
 }

@@ -12,6 +12,7 @@ import io.lattice.proto.inspect.Interval;
 import io.lattice.proto.inspect.LoadRow;
 import io.lattice.proto.inspect.RecordEvent;
 import io.lattice.server.record.RecordFolder;
+import io.lattice.server.time.Moments;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -37,7 +38,11 @@ public final class PastSurvey {
     /// An event belongs to a period if it was noticed this long before or after it.
     private static final long EVENT_SECONDS = 10;
 
+    /// The nodes' records may begin this far apart without a mention.
+    private static final long LATE_SECONDS_MAX = 60;
+
     private final Records records;
+    private final Map<String, Long> firstSeconds = new HashMap<>();
     private final TroubleFinder finder = new TroubleFinder();
     private final List<Span> troubles;
     private final List<EventView> events;
@@ -48,6 +53,7 @@ public final class PastSurvey {
         records.read(
                 Records.during(asked.first() - LOOK_BACK_SECONDS, asked.end() + EVENT_SECONDS),
                 (node, interval) -> {
+                    firstSeconds.merge(node, interval.getFirstSecond(), Math::min);
                     finder.add(node, interval);
                     found.add(node, interval);
                 });
@@ -106,6 +112,16 @@ public final class PastSurvey {
                 .ifPresent(span -> view.setFirstSecond(span.first()).setEndSecond(span.end()));
         for (Span period : periods) {
             view.addPeriods(describe(period));
+        }
+        for (String node : records.nodes()) {
+            long first = firstSeconds.getOrDefault(node, Long.MAX_VALUE);
+            if (first >= asked.end()) {
+                view.addMissing(node + ": it has no record of that time");
+            } else if (first > view.getFirstSecond() + LATE_SECONDS_MAX) {
+                view.addMissing(
+                        "%s: it has no record of the time before %s"
+                                .formatted(node, Moments.format(first)));
+            }
         }
         return view.addAllNodes(records.nodes()).addAllMissing(records.missing());
     }

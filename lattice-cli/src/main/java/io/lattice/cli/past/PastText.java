@@ -94,13 +94,14 @@ public final class PastText {
 
     private void addPeriod(PeriodView period) {
         lines.add(
-                "%s to %s (%s): of %s requests, %s were slow and %s failed."
+                "%s to %s (%s): of %s requests, %s %s slow and %s failed."
                         .formatted(
                                 Moments.format(period.getFirstSecond()),
                                 Moments.format(period.getEndSecond()),
                                 length(period.getFirstSecond(), period.getEndSecond()),
                                 Table.count(period.getRequests()),
                                 Table.count(period.getSlowRequests()),
+                                period.getSlowRequests() == 1 ? "was" : "were",
                                 Table.count(period.getFailedRequests())));
         if (period.getUnlistedTrouble()) {
             lines.add(
@@ -112,7 +113,11 @@ public final class PastText {
         new TreeMap<>(period.getErrorsMap())
                 .forEach((error, count) ->
                         lines.add(
-                                "  %s calls failed with: %s".formatted(Table.count(count), error)));
+                                "  %s %s failed with: %s"
+                                        .formatted(
+                                                Table.count(count),
+                                                count == 1 ? "call" : "calls",
+                                                error)));
         if (period.getUnusualCount() + period.getSickNodesCount() == 0) {
             lines.add("  No client, prefix, node or link stands out.");
         } else {

@@ -203,7 +203,16 @@ final class PeriodFigures {
             BiFunction<TenantLoad, LoadRow, String> subject) {
         List<Figure> figures = new ArrayList<>();
         for (Map.Entry<String, LoadRow> sum : sums(rows, subject)) {
-            figures.add(rate(sum, "calls", Unit.PER_SECOND, LoadRow::getCalls, 1));
+            // Calls also matter if they are few, but take much of the time.
+            figures.add(
+                    figure(
+                            sum.getKey(),
+                            "calls",
+                            Unit.PER_SECOND,
+                            (double) sum.getValue().getCalls() / seconds,
+                            LoadRows.weight(sum.getValue(), total) >= SHARE_MIN
+                                    ? 1
+                                    : Double.MAX_VALUE));
             figures.add(
                     rate(sum, "written", Unit.BYTES_PER_SECOND, LoadRow::getReceivedBytes, 10_000));
             figures.add(rate(sum, "read", Unit.BYTES_PER_SECOND, LoadRow::getSentBytes, 10_000));

@@ -60,7 +60,7 @@ final class ClusterFolder {
         for (String file : List.of(CA, CA_KEY)) {
             if (!FileTrees.exists(root.resolve(file))) {
                 throw new IOException(
-                        "there is no %s in %s. Pass the directory that `lattice init` has created, or one with your own %s and %s."
+                        "there is no %s in %s. Pass the directory that `lattice init` has created (with --dev, its folder tls), or one with your own %s and %s."
                                 .formatted(file, root, CA, CA_KEY));
             }
         }

@@ -106,6 +106,35 @@ class PastSurveyTest {
     }
 
     @Test
+    void writesUnderUnlistedPrefixesCountAsWrites() throws IOException {
+        forAMinute("n1", interval -> interval.getTenantsBuilder(0).clearPrefixes());
+
+        assertThat(PastLoad.of(records, INCIDENT, 10, LoadDimension.PREFIX).getRowsList())
+                .map(LoadRate::getWritesPerSecond)
+                .containsExactly(10.0, 10.0);
+    }
+
+    @Test
+    void aRecordThatBeginsLateIsNamed() throws IOException {
+        nodes.get("n2").headMap(INCIDENT).clear();
+
+        assertThat(periods())
+                .contains(
+                        "Not included: n2: it has no record of the time before 2027-01-09T03:10:00Z");
+    }
+
+    @Test
+    void aClientWithFewButSlowCallsIsNamedBesideAFlood() throws IOException {
+        forAMinute(
+                "n1",
+                interval ->
+                        interval.addTenants(load("busy", "Range", "/a/", 50_000, 1, 0))
+                                .addTenants(load("leaky", "LeaseGrant", "", 300, 600, 300)));
+
+        assertThat(periods()).contains("busy at", "leaky at");
+    }
+
+    @Test
     void aFloodNamesItsClientAndItsPrefixAsText() throws IOException {
         forAMinute(
                 "n1",

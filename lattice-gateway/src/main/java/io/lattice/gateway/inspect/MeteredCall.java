@@ -1,9 +1,9 @@
 package io.lattice.gateway.inspect;
 
 import com.google.common.base.Ascii;
+import com.google.protobuf.AbstractMessage;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import com.google.protobuf.MessageLite;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -78,7 +78,7 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private void receive(Q message) {
         prefix = RequestPrefixes.with(null, message);
         receivedBytes = bytes(message);
-        if (message instanceof Message request) {
+        if (message instanceof AbstractMessage request) {
             if (receivedBytes <= SMALL_BYTES_MAX) {
                 smallRequest = request;
             } else {
@@ -152,7 +152,8 @@ final class MeteredCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
     static int bytes(Object message) {
         return switch (message) {
-            case MessageLite whole -> whole.getSerializedSize();
+            // A class is much quicker to test for than an interface.
+            case AbstractMessage whole -> whole.getSerializedSize();
             case LongMessage inParts -> inParts.length();
             case WatchFrame frame -> frame.bytes();
             case RefusedMessage refused -> refused.bytes();

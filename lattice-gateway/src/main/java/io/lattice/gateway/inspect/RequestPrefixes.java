@@ -1,6 +1,7 @@
 package io.lattice.gateway.inspect;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.PutRequest;
 import io.lattice.proto.etcdserverpb.RangeRequest;
@@ -43,7 +44,9 @@ final class RequestPrefixes {
             }
         }
         // A substring would keep the whole key in memory.
-        return ByteString.copyFrom(key.substring(0, end).toByteArray());
+        return end == 0
+                ? ByteString.EMPTY
+                : UnsafeByteOperations.unsafeWrap(key.substring(0, end).toByteArray());
     }
 
     private static byte separator(ByteString key) {

@@ -161,6 +161,8 @@ class MorningAfterTest {
                     return operator.lattice("status")
                                     .out()
                                     .contains("requests to node n1 were slow")
+                            // The first lines after the erasure are not kept.
+                            && recordedBytes(0).contains("key=" + PREFIX)
                             && operator.lattice("top --by=prefix --seconds=600 --at=@" + began)
                                     .out()
                                     .contains(PREFIX);

@@ -23,7 +23,7 @@ public record NodeFiles(List<Path> roots) {
     private static final Pattern FOLDERS = Pattern.compile(".*/(ID|ID/db|snapshots|current)");
 
     private static final Pattern TRANSIENT =
-            Pattern.compile(".*(/tmp/.*|/repaired/.*|\\.tmp|/LOG\\.old.*)");
+            Pattern.compile(".*(/tmp/.*|/repaired/.*|/record/.*|\\.tmp|/LOG\\.old.*)");
 
     public enum Harm {
         FLIP,

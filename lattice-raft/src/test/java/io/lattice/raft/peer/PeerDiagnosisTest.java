@@ -1,16 +1,16 @@
 package io.lattice.raft.peer;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.net.SocketTimeoutException;
-import java.net.Socket;
-import java.util.concurrent.FutureTask;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.netty.handler.ssl.SslContextBuilder;
-import javax.net.ssl.KeyManagerFactory;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.concurrent.FutureTask;
+import javax.net.ssl.KeyManagerFactory;
 import org.junit.jupiter.api.Test;
 
 class PeerDiagnosisTest {
@@ -29,7 +29,8 @@ class PeerDiagnosisTest {
     @Test
     void aPortThatEndsTheHandshakeIsNamedAndNotProbedInPlainText() throws Exception {
         byte[] badCertificateAlert = {21, 3, 3, 0, 2, 2, 42};
-        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        KeyManagerFactory keys =
+                KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(null, null);
         PeerTls tls =
                 new PeerTls(
@@ -42,12 +43,15 @@ class PeerDiagnosisTest {
                         PeerTls.Callers.ANY,
                         null);
         try (ServerSocket port = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-            var diagnosis = new FutureTask<>(new PeerDiagnosis("127.0.0.1:" + port.getLocalPort(), tls)::run);
+            var diagnosis =
+                    new FutureTask<>(
+                            new PeerDiagnosis("127.0.0.1:" + port.getLocalPort(), tls)::run);
             Thread.startVirtualThread(diagnosis);
             try (Socket caller = port.accept()) {
                 caller.getOutputStream().write(badCertificateAlert);
 
-                assertThat(diagnosis.get().orElseThrow().text()).contains("refuses this node's certificate");
+                assertThat(diagnosis.get().orElseThrow().text())
+                        .contains("refuses this node's certificate");
             }
             port.setSoTimeout(1);
             assertThatThrownBy(port::accept).isInstanceOf(SocketTimeoutException.class);

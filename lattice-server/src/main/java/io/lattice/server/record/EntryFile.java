@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One file of the record: entries, each after its length and its checksum. A torn or damaged entry ends the file for readers,
-/// and the next append cuts it off. Nothing is fsynced, so that the record never competes with the Raft log.
+/// One file of the record: entries, each after its length and its checksum. Readers pass over a damaged entry, and the next
+/// append cuts off a torn one. Nothing is fsynced, so that the record never competes with the Raft log.
 ///
 /// One thread writes. Any thread and any process may read.
 final class EntryFile {
@@ -29,8 +29,11 @@ final class EntryFile {
     /// The end of the intact entries after this object's last append, or -1.
     private long intactBytes = -1;
 
-    /// The intact entries of a file, and the bytes that they take.
-    record Content(List<RecordEntry> entries, int bytes) {}
+    /// The intact entries of a file.
+    ///
+    /// @param bytes where the last of them ends
+    /// @param whole whether the file has nothing else
+    record Content(List<RecordEntry> entries, int bytes, boolean whole) {}
 
     EntryFile(Path path) {
         this.path = path;
@@ -42,26 +45,32 @@ final class EntryFile {
 
     /// Returns the content, which is empty if the file does not exist.
     Content read() throws IOException {
-        List<RecordEntry> entries = new ArrayList<>();
-        int intact = 0;
+        byte[] bytes;
         try {
-            byte[] bytes = Files.readAllBytes(path);
-            ByteBuffer heads = ByteBuffer.wrap(bytes);
-            while (bytes.length - intact > HEAD_BYTES) {
-                int length = heads.getInt(intact);
-                int first = intact + HEAD_BYTES;
-                if (length <= 0
-                        || length > bytes.length - first
-                        || checksum(bytes, first, length) != heads.getInt(intact + Integer.BYTES)) {
-                    break;
-                }
-                entries.add(RecordEntry.parser().parseFrom(bytes, first, length));
-                intact = first + length;
-            }
-        } catch (NoSuchFileException | InvalidProtocolBufferException e) {
-            LOG.debug("{} has no further entry", path, e);
+            bytes = Files.readAllBytes(path);
+        } catch (NoSuchFileException _) {
+            return new Content(List.of(), 0, true);
         }
-        return new Content(entries, intact);
+        List<RecordEntry> entries = new ArrayList<>();
+        ByteBuffer heads = ByteBuffer.wrap(bytes);
+        int end = 0;
+        boolean whole = true;
+        for (int at = 0; bytes.length - at > HEAD_BYTES; at = Math.max(at + 1, end)) {
+            int length = heads.getInt(at);
+            int first = at + HEAD_BYTES;
+            if (length > 0
+                    && length <= bytes.length - first
+                    && checksum(bytes, first, length) == heads.getInt(at + Integer.BYTES)) {
+                try {
+                    entries.add(RecordEntry.parser().parseFrom(bytes, first, length));
+                    whole &= at == end;
+                    end = first + length;
+                } catch (InvalidProtocolBufferException e) {
+                    LOG.debug("{} has a damaged entry", path, e);
+                }
+            }
+        }
+        return new Content(entries, end, whole && end == bytes.length);
     }
 
     /// Appends an entry, and returns false instead if the file would exceed a size.

@@ -40,6 +40,9 @@ final class RecordWriter {
     /// With less free space, the record does not grow, so that it cannot be what fills the disk.
     private static final long FREE_BYTES_MIN = 100_000_000;
 
+    /// Calls that name an erased tenant end a little later, such as the one that has erased it.
+    private static final int INTERVALS_WITHOUT_LINES = 2;
+
     private final RecordFolder folder;
     private final Supplier<Optional<Set<Long>>> tenants;
     private final Map<Lines, EntryFile> lines = new EnumMap<>(Lines.class);
@@ -48,6 +51,10 @@ final class RecordWriter {
     /// The content of the file `tenants`, or null until it was read.
     private @Nullable Set<Long> named;
 
+    /// Written again if the folder is deleted.
+    private @Nullable RecordEntry configuration;
+
+    private int intervalsWithoutLines;
     private boolean failing;
 
     /// Creates a writer.
@@ -86,15 +93,23 @@ final class RecordWriter {
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
             named = null;
+            storeTenants(Set.of());
+            if (configuration != null) {
+                folder.configurationFile().replace(List.of(configuration));
+            }
         }
         switch (entry.getContentCase()) {
             case INTERVAL -> {
+                intervalsWithoutLines = Math.max(0, intervalsWithoutLines - 1);
                 followTenants(entry.getInterval());
                 appendInterval(entry);
             }
             case WARNING -> appendLine(Lines.WARNINGS, entry);
             case SLOW_REQUEST -> appendLine(Lines.SLOW_REQUESTS, entry);
-            case CONFIGURATION -> folder.configurationFile().replace(List.of(entry));
+            case CONFIGURATION -> {
+                configuration = entry;
+                folder.configurationFile().replace(List.of(entry));
+            }
             case TENANTS, CONTENT_NOT_SET -> LOG.debug("the record's queue has dropped entries");
         }
     }
@@ -129,6 +144,9 @@ final class RecordWriter {
 
     private void appendLine(Lines kind, RecordEntry entry) throws IOException {
         followTenants(Interval.getDefaultInstance());
+        if (intervalsWithoutLines > 0) {
+            return;
+        }
         EntryFile file = lines.computeIfAbsent(kind, folder::latest);
         if (!file.append(entry, LINES_BYTES_MAX)) {
             Files.move(file.path(), folder.earlier(kind).path(), StandardCopyOption.ATOMIC_MOVE);
@@ -142,20 +160,11 @@ final class RecordWriter {
         if (existing == null) {
             return;
         }
-        Set<Long> known = named;
-        if (known == null) {
-            List<RecordEntry> stored = folder.tenants().read().entries();
-            known =
-                    stored.isEmpty()
-                            ? Set.of()
-                            : Set.copyOf(stored.getFirst().getTenants().getIdsList());
-            if (stored.isEmpty() && !folder.hours().isEmpty()) {
-                removeFromIntervals(existing);
-            }
-        }
-        if (!existing.containsAll(known)) {
+        Set<Long> known = named == null ? storedTenants() : named;
+        if (known == null || !existing.containsAll(known)) {
             removeFromIntervals(existing);
             // A line of the log may name any tenant's keys and clients.
+            intervalsWithoutLines = INTERVALS_WITHOUT_LINES;
             for (Lines kind : Lines.values()) {
                 Files.deleteIfExists(folder.earlier(kind).path());
                 Files.deleteIfExists(folder.latest(kind).path());
@@ -168,10 +177,20 @@ final class RecordWriter {
                 .filter(id -> id != 0)
                 .forEach(wanted::add);
         if (!wanted.equals(known)) {
-            RecordedTenants ids = RecordedTenants.newBuilder().addAllIds(wanted).build();
-            folder.tenants().replace(List.of(RecordEntry.newBuilder().setTenants(ids).build()));
+            storeTenants(wanted);
         }
         named = wanted;
+    }
+
+    /// Returns null if the file is lost or damaged, as after a power cut. The record may then name any tenant.
+    private @Nullable Set<Long> storedTenants() throws IOException {
+        List<RecordEntry> stored = folder.tenants().read().entries();
+        return stored.isEmpty() ? null : Set.copyOf(stored.getFirst().getTenants().getIdsList());
+    }
+
+    private void storeTenants(Set<Long> ids) throws IOException {
+        RecordedTenants.Builder stored = RecordedTenants.newBuilder().addAllIds(ids);
+        folder.tenants().replace(List.of(RecordEntry.newBuilder().setTenants(stored).build()));
     }
 
     private void removeFromIntervals(Set<Long> existing) throws IOException {
@@ -187,8 +206,8 @@ final class RecordWriter {
                                                             entry.getInterval(), existing))
                                             .build())
                             .toList();
-            // What follows a damaged entry may hold names too.
-            if (!kept.equals(content.entries()) || content.bytes() != Files.size(file.path())) {
+            // A damaged entry may hold names too.
+            if (!kept.equals(content.entries()) || !content.whole()) {
                 file.replace(kept);
             }
         }

@@ -56,6 +56,10 @@ final class Visibility {
         if (viewer.isAdministrator()) {
             return seen.build();
         }
+        if (!interval.getSickness().isEmpty()) {
+            // The evidence may concern another group of the node.
+            seen.setSickness("only an administrator sees the evidence");
+        }
         seen.setUnlistedTrouble(othersInTrouble && seen.getTenantsCount() == 0)
                 .clearResources()
                 .clearMoreEvents()

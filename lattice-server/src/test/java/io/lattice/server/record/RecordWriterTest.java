@@ -2,8 +2,10 @@ package io.lattice.server.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.MoreFiles;
 import com.google.protobuf.ByteString;
 import io.lattice.gateway.inspect.LoadSummary;
+import io.lattice.proto.inspect.DiagnosticsResponse;
 import io.lattice.proto.inspect.Interval;
 import io.lattice.proto.inspect.LoadRow;
 import io.lattice.proto.inspect.LoggedLine;
@@ -201,11 +203,51 @@ class RecordWriterTest {
             restart();
         }
         write(interval(START + RecordFolder.HOUR_SECONDS));
+        warn("slow erasure of acme");
 
         assertThat(allBytes()).doesNotContain("acme").contains("other-client");
         assertThat(read(0).getFirst().getTenantsList())
                 .map(load -> load.getTotal().getCalls())
                 .containsExactly(5_000_000L, 5_000_000L);
+    }
+
+    @Test
+    void anErasedTenantLeavesNoNameAlsoIfTheListOfTenantsIsLost() throws IOException {
+        write(interval(START).addTenants(load("acme", 1, "Put")));
+        warn("slow request of acme");
+        Files.write(folder.tenants().path(), new byte[0]);
+
+        tenants = Optional.of(Set.of(2L));
+        restart();
+        write(interval(START + RecordFolder.HOUR_SECONDS));
+
+        assertThat(allBytes()).doesNotContain("acme");
+    }
+
+    @Test
+    void damageCostsOnlyTheIntervalThatItHits() throws IOException {
+        write(interval(START));
+        write(interval(START + 10));
+        Path file = folder.intervals(START / RecordFolder.HOUR_SECONDS).path();
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[EntryFile.HEAD_BYTES] ^= 1;
+        Files.write(file, bytes);
+
+        restart();
+        write(interval(START + 20));
+
+        assertThat(read(0)).map(Interval::getFirstSecond).containsExactly(START + 10, START + 20);
+    }
+
+    @Test
+    void aDeletedFolderGetsTheConfigurationAgain() throws IOException {
+        DiagnosticsResponse started = DiagnosticsResponse.newBuilder().setNode("n1").build();
+        writer.write(RecordEntry.newBuilder().setConfiguration(started).build().toByteArray());
+        MoreFiles.deleteRecursively(folder.path());
+
+        write(interval(START));
+
+        assertThat(folder.configuration()).contains(started);
     }
 
     @Test

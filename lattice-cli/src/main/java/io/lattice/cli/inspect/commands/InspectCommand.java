@@ -62,7 +62,9 @@ abstract class InspectCommand extends ClusterCommand {
 
     /// Returns the second that an option names as a time, or as a duration before now.
     final long secondSince(String option, String text) {
-        return second(option, Durations.parse(text) == null ? text : text + " ago");
+        return Durations.parse(text) == null
+                ? second(option + " takes a duration such as 24h, or a time", text)
+                : second(option, text + " ago");
     }
 
     final Map<String, String> environment() {

@@ -31,7 +31,7 @@ import picocli.CommandLine.ParameterException;
         sortOptions = false,
         description = {
             "Write an archive for a bug report, from all nodes that respond.",
-            "It has their versions, configurations, status, records, metrics, recent warnings and threads, but no values and no secrets. It needs no leader."
+            "It has their versions, configurations, status, records, metrics, recent warnings and threads, but no values and no secrets. It needs no leader, except to log in with a password."
         })
 final class SupportBundleCommand extends InspectCommand {
     @Option(
