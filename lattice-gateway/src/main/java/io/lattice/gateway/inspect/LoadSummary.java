@@ -88,15 +88,16 @@ public final class LoadSummary {
             LoadRow whole = total.build();
             TenantLoad.Builder load =
                     TenantLoad.newBuilder().setName(name).setId(id).setTotal(whole);
-            List<LoadRow.Builder> listed =
-                    methods.values().stream()
-                            .filter(row -> !row.getMethod().isEmpty())
-                            .sorted(Comparator.comparingDouble(row -> -LoadRows.weight(row, whole)))
-                            .limit(METHODS_MAX)
-                            .toList();
-            listed.forEach(load::addMethods);
-            List<LoadRow.Builder> rest = new ArrayList<>(methods.values());
-            rest.removeAll(listed);
+            List<LoadRow.Builder> heaviest = new ArrayList<>(methods.values());
+            heaviest.sort(Comparator.comparingDouble(row -> -LoadRows.weight(row, whole)));
+            List<LoadRow.Builder> rest = new ArrayList<>();
+            for (LoadRow.Builder row : heaviest) {
+                if (row.getMethod().isEmpty() || load.getMethodsCount() == METHODS_MAX) {
+                    rest.add(row);
+                } else {
+                    load.addMethods(row);
+                }
+            }
             if (!rest.isEmpty()) {
                 load.addMethods(LoadRows.total(rest));
             }
