@@ -231,7 +231,11 @@ final class ClusterSurveyTest {
                                         report.getVitalsBuilder()
                                                 .addCertificatesBuilder()
                                                 .setKind(ExpiringCertificate.Kind.CLIENT)));
-        EnumSet.complementOf(EnumSet.of(Excess.Kind.FSYNC_TIME, Excess.Kind.UNRECOGNIZED))
+        EnumSet.complementOf(
+                        EnumSet.of(
+                                Excess.Kind.FSYNC_TIME,
+                                Excess.Kind.SLOW_CALLS,
+                                Excess.Kind.UNRECOGNIZED))
                 .forEach(kind ->
                         states.add(report ->
                                 report.getVitalsBuilder().addExcessesBuilder().setKind(kind)));
@@ -252,6 +256,17 @@ final class ClusterSurveyTest {
                 .flatMap(ClusterView::getFindingsList)
                 .map(Finding::getAlert)
                 .hasSameElementsAs(rules);
+    }
+
+    @Test
+    void slowRequestsEndTheHealthyVerdictWithoutAnAlertRule() {
+        ClusterView slow =
+                view(report ->
+                        report.getVitalsBuilder()
+                                .addExcessesBuilder()
+                                .setKind(Excess.Kind.SLOW_CALLS));
+
+        assertThat(slow.getVerdict()).isEqualTo("The cluster works, but needs attention.");
     }
 
     @Test

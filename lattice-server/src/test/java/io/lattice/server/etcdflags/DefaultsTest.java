@@ -78,6 +78,9 @@ class DefaultsTest {
                             "tuning.auth.lockoutCheck",
                             "Programs around etcd enable users first, and bring the certificates later."),
                     entry("telemetry.logOutputs.targets", "etcd logs to standard error."),
+                    entry(
+                            "settings",
+                            "These lines repeat the other settings for a support bundle."),
                     entry("telemetry.metricsBind", "etcd has no port of its own for metrics."),
                     entry("telemetry.slowRequest", "etcd logs a request from 300 ms on."),
                     entry(
