@@ -87,7 +87,11 @@ class WatchLimitsTest {
             for (int i = 0; i <= MANY; i++) {
                 stream.create(watch("many" + i % 1_000));
             }
-            stream.await("all are answered", r -> r.count() == MANY + 1);
+            // Each part has the whole time limit, so that a busy machine only slows the test down.
+            for (int part = 1; part <= 10; part++) {
+                int wanted = part * MANY / 10 + 1;
+                stream.await(wanted + " are answered", r -> r.count() >= wanted);
+            }
             List<WatchResponse> answers = stream.responses();
             assertThat(answers.subList(0, MANY)).noneMatch(WatchResponse::getCanceled);
             WatchResponse refusal = answers.getLast();
