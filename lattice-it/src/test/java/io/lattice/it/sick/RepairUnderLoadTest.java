@@ -12,6 +12,7 @@ import io.lattice.it.cluster.LatticeKind;
 import io.lattice.it.cluster.MixedReleases;
 import io.lattice.it.cluster.TestCluster;
 import io.lattice.proto.etcdserverpb.DefragmentRequest;
+import io.lattice.proto.etcdserverpb.DeleteRangeRequest;
 import io.lattice.proto.etcdserverpb.MaintenanceGrpc;
 import io.lattice.proto.etcdserverpb.TxnRequest;
 import io.lattice.statemachine.storage.FileTrees;
@@ -144,6 +145,13 @@ class RepairUnderLoadTest {
                     LIMIT,
                     () -> cluster.client(leader).kv(60).txn(txn.build()).getSucceeded());
         }
+        // The index of versions would stay empty without a deletion, and have no table to damage.
+        DeleteRangeRequest deletion =
+                DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("data/0/0")).build();
+        Await.until(
+                "a key is deleted",
+                LIMIT,
+                () -> cluster.client(leader).kv(60).deleteRange(deletion).hasHeader());
     }
 
     /// Lets the victims begin with a checkpoint. They would otherwise repair every table from their own logs.
